@@ -130,6 +130,14 @@ export class GossipReplica extends StateReplica<Entries> {
     return messages.length > 0;
   }
 
+  /**
+   * Appends unsaved entries to the journal. Call it before collecting tombstones: if one is removed
+   * unsaved, the journal restores the deleted value at the next start.
+   */
+  saveJournal(): void {
+    this.#journal?.save();
+  }
+
   /** {@linkcode EntryJournal.rewrite} */
   rewriteJournal(): Promise<void> {
     return this.#journal?.rewrite() ?? Promise.resolve();
@@ -151,6 +159,8 @@ export class GossipReplica extends StateReplica<Entries> {
   override merge(update: Uint8Array, source: Origin, nowMs: number): MergeOutcome<Uint8Array> {
     const provider = this.#provider(nowMs);
     if (provider !== undefined && isOpening(update)) return { kind: "known" };
+    // Merging a peer's causal context can collect tombstones.
+    this.saveJournal();
     this.#isMerging = true;
     try {
       const outcome = super.merge(update, source, nowMs);

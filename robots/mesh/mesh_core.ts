@@ -364,6 +364,7 @@ export class MeshCore {
           return [name, this.state.seenBy.get(name) ?? new Map<string, number>()];
         }),
     );
+    this.#replica.saveJournal();
     this.state.collect(seenBy);
   }
 

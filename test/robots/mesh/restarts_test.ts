@@ -326,3 +326,16 @@ test("what was deleted while a node with a disk was away is deleted there, too, 
   world.pass(30_000);
   for (const node of [again, c]) expect([...new MeshMap(node.store, "").entries()]).toEqual([]);
 });
+
+test("a key stays deleted after a restart if its tombstone is collected before the next push", () => {
+  const world = new MeshWorld();
+  const options = { journal: journalInMemory(), pushMs: HOUR_MS };
+  const { core, store } = world.begin("a", options);
+  const map = new MeshMap(store, "");
+  map.set("x", 1);
+  core.flush(() => {});
+  map.delete("x");
+  world.until(() => core.state.size === 0);
+  core.close();
+  expect([...new MeshMap(world.begin("a", options).store, "").entries()]).toEqual([]);
+});
