@@ -19,7 +19,7 @@ import { UserError } from "../platform/user_error.ts";
 import { asTexts, checkName } from "./disk.ts";
 import type { Disk, DiskRecord } from "./disk_contract.ts";
 import { makeFolders } from "./make_folders.ts";
-import { bodyOf, fileOf, frameOf, RecordFile } from "./record_file.ts";
+import { bodyOf, fileOf, frameOf, RecordFile, trailerOf } from "./record_file.ts";
 
 /**
  * The environment variable with the folder of a node. `hearsay test` sets it for each node of a run
@@ -93,7 +93,15 @@ export class FileDisk implements Disk {
 
   /** Closes its files. It can still be used. */
   close(): void {
-    for (const name of this.#open.keys()) this.#close(name);
+    for (const [name, { file, end }] of this.#open) {
+      try {
+        appendFileSync(file, trailerOf(end));
+        fdatasyncSync(file);
+      } catch {
+        // All records are durable, so a full disk must not fail the close.
+      }
+      this.#close(name);
+    }
   }
 
   #change(name: string, act: (path: string) => void): void {

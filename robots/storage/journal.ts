@@ -14,7 +14,14 @@ import { ByteWriter } from "../crdt/bytes.ts";
 import { UserError } from "../platform/user_error.ts";
 import { lockFolder } from "./folder_lock.ts";
 import { makeFolders } from "./make_folders.ts";
-import { fileOf, FRAME_BYTES, frameOf, RecordFile } from "./record_file.ts";
+import {
+  fileOf,
+  FRAME_BYTES,
+  frameOf,
+  RecordFile,
+  TRAILER_BYTES,
+  trailerOf,
+} from "./record_file.ts";
 import { syncFolder } from "./write_atomically.ts";
 
 export interface Journal {
@@ -141,6 +148,8 @@ class FileJournal implements Journal {
     this.#last = handled(Promise.reject(new Error(`cannot write ${this.#path}: it is closed`)));
     try {
       await last;
+      // All records are durable, so a full disk must not fail the close.
+      await writeTrailer(this.#opened).catch(() => {});
     } finally {
       await this.#opened.file.close();
       this.#lock[Symbol.dispose]();
@@ -200,6 +209,7 @@ class FileJournal implements Journal {
 interface Opened {
   readonly file: FileHandle;
   end: number;
+  hasTrailer: boolean;
 }
 
 async function openFile(path: string): Promise<Opened> {
@@ -212,11 +222,13 @@ async function openFile(path: string): Promise<Opened> {
   await rm(besides(path), { force: true });
   const file = await open(path, "a+");
   try {
-    const end = new RecordFile(path, file.fd).end();
-    await file.truncate(end);
+    const reader = new RecordFile(path, file.fd);
+    const end = reader.end();
+    const hasTrailer = reader.hasTrailerAt(end);
+    if (!hasTrailer) await file.truncate(end);
     // The last process may have written records without syncing them.
     await file.datasync();
-    return { file, end };
+    return { file, end, hasTrailer };
   } catch (error) {
     await file.close();
     throw error;
@@ -225,6 +237,8 @@ async function openFile(path: string): Promise<Opened> {
 
 async function writeFrame(opened: Opened, body: Uint8Array): Promise<void> {
   const frame = frameOf(body, opened.end);
+  if (opened.hasTrailer) await opened.file.truncate(opened.end);
+  opened.hasTrailer = false;
   await opened.file.appendFile(frame);
   await opened.file.datasync();
   // Somebody has removed it, maybe with its folder: nobody could read this again.
@@ -232,9 +246,17 @@ async function writeFrame(opened: Opened, body: Uint8Array): Promise<void> {
   opened.end += frame.length;
 }
 
+async function writeTrailer({ file, end, hasTrailer }: Opened): Promise<void> {
+  if (hasTrailer) return;
+  await file.appendFile(trailerOf(end));
+  await file.datasync();
+}
+
 /** Writes a new file, which then has to take the place of the journal. */
 async function writeBeside(path: string, records: Iterable<Uint8Array>): Promise<Opened> {
-  const file = await open(besides(path), "w+", FILE_MODE);
+  await rm(besides(path), { force: true });
+  // Append mode avoids a gap after the trailer is truncated.
+  const file = await open(besides(path), "a+", FILE_MODE);
   try {
     let end = 0;
     for (const piece of fileOf(records)) {
@@ -242,7 +264,7 @@ async function writeBeside(path: string, records: Iterable<Uint8Array>): Promise
       end += piece.length;
     }
     await file.datasync();
-    return { file, end };
+    return { file, end: end - TRAILER_BYTES, hasTrailer: true };
   } catch (error) {
     await file.close();
     await rm(besides(path), { force: true });

@@ -2,15 +2,20 @@
  * The file format of journals, and a reader that holds only a part of a file in memory.
  *
  * ```text
- * file     "hearsay1", frames
+ * file     "hearsay1", frames, optional trailer
  * frame    length of the body and its checksum, 4 bytes each, then the body
  * body     records, each after its length
+ * trailer  4 zero bytes, then a checksum of its position
  * ```
  *
  * Each frame is synced before the next one is written. So a crash can damage only the last frame,
  * which is then cut off. Damage before a valid frame is an error, because the lost records were
  * durable. The checksum covers the position of the frame, so that a record that contains a journal
  * is not mistaken for frames.
+ *
+ * A snapshot or a clean close ends the file with a trailer. It proves that the last frame was
+ * complete, so corruption of that frame is an error, too. The next append removes the trailer,
+ * because earlier versions tolerate it only at the end, as a torn tail.
  *
  * @module
  */
@@ -25,6 +30,8 @@ const MAGIC = new TextEncoder().encode("hearsay1");
 
 const HEADER_BYTES = 8;
 
+export const TRAILER_BYTES = 8;
+
 /** Frames of several records end at this size, which limits memory and the search for damage. */
 export const FRAME_BYTES = 2 ** 20;
 
@@ -37,6 +44,11 @@ export function frameOf(body: Uint8Array, at: number): Uint8Array {
   return Buffer.concat([header.finish(), body]);
 }
 
+/** Encodes the trailer for a file whose last frame ends at `at`. */
+export function trailerOf(at: number): Uint8Array {
+  return new ByteWriter(TRAILER_BYTES).fixed(0).fixed(checksumOf(MAGIC, at)).finish();
+}
+
 /** Encodes the body of a frame. */
 export function bodyOf(records: Iterable<DiskRecord>): Uint8Array {
   const body = new ByteWriter();
@@ -44,7 +56,7 @@ export function bodyOf(records: Iterable<DiskRecord>): Uint8Array {
   return body.finish();
 }
 
-/** Encodes a whole file, in parts. */
+/** Encodes a whole file with its trailer, in parts. */
 export function* fileOf(records: Iterable<DiskRecord>): Generator<Uint8Array, void> {
   yield MAGIC;
   let at = MAGIC.length;
@@ -56,7 +68,11 @@ export function* fileOf(records: Iterable<DiskRecord>): Generator<Uint8Array, vo
     at += HEADER_BYTES + body.length;
     body = new ByteWriter();
   }
-  if (body.length > 0) yield frameOf(body.finish(), at);
+  if (body.length > 0) {
+    yield frameOf(body.finish(), at);
+    at += HEADER_BYTES + body.length;
+  }
+  yield trailerOf(at);
 }
 
 /** Reads an open file up to its present end. */
@@ -93,6 +109,11 @@ export class RecordFile {
     return last;
   }
 
+  /** Checks whether the file ends with a valid trailer that starts at `at`. */
+  hasTrailerAt(at: number): boolean {
+    return at + TRAILER_BYTES === this.#size && this.#view(at, TRAILER_BYTES).equals(trailerOf(at));
+  }
+
   *#frames(): Generator<{ readonly body: Buffer; readonly end: number }, void> {
     if (this.#size < MAGIC.length || !this.#view(0, MAGIC.length).equals(MAGIC))
       throw new UserError(`cannot read ${this.#path} because it must be a journal: it is not`);
@@ -102,7 +123,7 @@ export class RecordFile {
       yield { body, end: at };
     }
     for (let next = at + 1; next < this.#size; next++)
-      if (this.#bodyAt(next) !== undefined)
+      if (this.#bodyAt(next) !== undefined || this.hasTrailerAt(next))
         throw new UserError(`cannot read ${this.#path} because it is damaged at byte ${at}`);
   }
 

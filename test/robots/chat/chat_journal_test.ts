@@ -58,7 +58,10 @@ it("reads what the first version has written, and goes on with it", async () => 
 it("writes what the first version can read", async () => {
   const folder = freshFolder();
   await write(folder);
-  expect(readFileSync(join(folder, "chat"))).toEqual(readFileSync(join(FIRST, "chat")));
+  // The first version discards the 8-byte trailer as a torn tail.
+  expect(readFileSync(join(folder, "chat")).subarray(0, -8)).toEqual(
+    readFileSync(join(FIRST, "chat")),
+  );
 });
 
 it("says so when there is no journal", () => {

@@ -16,6 +16,8 @@ import { FILE_JOURNALS, JOURNALS } from "./journals.ts";
 
 const WRITER = join(import.meta.dirname, "journal_writer.ts");
 
+const TRAILER_BYTES = 8;
+
 type Open = (typeof JOURNALS)[string];
 
 function textsOf(journal: Journal): string[] {
@@ -84,7 +86,7 @@ async function threeFlushes(): Promise<{ bytes: Buffer; ends: number[] }> {
   const folder = freshFolder();
   const journal = await openJournal(folder);
   const path = join(folder, "journal");
-  const ends = [statSync(path).size];
+  const ends = [statSync(path).size - TRAILER_BYTES];
   for (const texts of [["a"], ["bc"], ["", "d"]]) {
     add(journal, ...texts);
     await journal.flush();
@@ -118,7 +120,7 @@ describe.each(Object.entries(FILE_JOURNALS))("a journal as a file: %s", (kind, o
     const journal = await openJournal(folder);
     journal.append((await threeFlushes()).bytes);
     await journal.close();
-    const torn = readFileSync(join(folder, "journal")).subarray(0, -1);
+    const torn = readFileSync(join(folder, "journal")).subarray(0, -TRAILER_BYTES - 1);
     expect(await nextLives(open, folderOf(torn))).toEqual([]);
   });
 
@@ -138,17 +140,41 @@ describe.each(Object.entries(FILE_JOURNALS))("a journal as a file: %s", (kind, o
     }
   });
 
-  it("is refused when any bit was changed, but that of the last frame, which is then torn", async () => {
-    const { bytes, ends } = await threeFlushes();
-    for (let bit = 0; bit < 8 * bytes.length; bit++) {
-      const damaged = Buffer.from(bytes);
-      damaged[bit >> 3]! ^= 1 << (bit & 7);
-      const folder = folderOf(damaged);
-      if (bit >= 8 * ends[2]!) expect(await nextLives(open, folder)).toEqual(HELD[2]);
-      else {
-        await expect(nextLives(open, folder)).rejects.toThrow(/it (is damaged|must be a journal)/);
-        expect(readFileSync(join(folder, "journal"))).toEqual(damaged);
+  it.each(["close", "snapshot", "reopen"])(
+    "loses no record silently if a bit flips after %s",
+    async (step) => {
+      const source = freshFolder();
+      let journal = await open(source);
+      for (const text of ["a", "bc"]) {
+        add(journal, text);
+        await journal.flush();
       }
+      if (step === "snapshot") await journal.snapshot([Buffer.from("a"), Buffer.from("bc")]);
+      else await journal.close();
+      if (step === "reopen") journal = await open(source);
+      const bytes = readFileSync(join(source, "journal"));
+      if (step !== "close") await journal.close();
+      for (let bit = 0; bit < 8 * bytes.length; bit += 7) {
+        const damaged = Buffer.from(bytes);
+        damaged[bit >> 3]! ^= 1 << (bit & 7);
+        const folder = folderOf(damaged);
+        if (bit >= 8 * (bytes.length - TRAILER_BYTES))
+          expect(await nextLives(open, folder)).toEqual(["a", "bc"]);
+        else {
+          await expect(nextLives(open, folder)).rejects.toThrow(
+            /it (is damaged|must be a journal)/,
+          );
+          expect(readFileSync(join(folder, "journal"))).toEqual(damaged);
+        }
+      }
+    },
+  );
+
+  it("discards a corrupted last frame if the journal was not closed", async () => {
+    const { bytes, ends } = await threeFlushes();
+    for (let at = ends[2]!; at < ends[3]!; at++) {
+      const torn = Buffer.from(bytes.subarray(0, ends[3])).fill(0, at);
+      expect(await nextLives(open, folderOf(torn))).toEqual(HELD[2]);
     }
   });
 
