@@ -35,6 +35,8 @@ export interface JoinOptions {
   /** The first seals. @default none */
   readonly keys?: readonly Uint8Array[];
   readonly retry?: RetryOptions;
+  /** Called synchronously for each delivered message. */
+  readonly onMessage?: () => void;
 }
 
 /** Robots whose addresses are their names. */
@@ -83,7 +85,10 @@ export class UdpWorld {
       randomBytes: (count) => Uint8Array.from({ length: count }, () => randomBelow(random, 256)),
       transmit: (datagram, address, to) => void medium.send(to ?? robotId(address), datagram),
       handlers: {
-        message: (bytes, from) => void received.push({ bytes, from }),
+        message: (bytes, from) => {
+          received.push({ bytes, from });
+          options.onMessage?.();
+        },
         lost: (_to, count) => void (inhabitant.lost += count),
       },
       met: (peer) => void met.push(peer),

@@ -169,6 +169,8 @@ export class Link {
     if (segment === undefined) return;
     this.#unacknowledged += 1;
     const isPrompt = !this.#incoming.take(segment) || this.#unacknowledged >= ACK_SEGMENTS;
+    // A reply sent during delivery has already acknowledged this segment.
+    if (this.#unacknowledged === 0) return;
     this.#ackAtMs = Math.min(this.#ackAtMs, isPrompt ? nowMs : nowMs + ACK_DELAY_MS);
     this.#wakeBy(this.#ackAtMs);
   }

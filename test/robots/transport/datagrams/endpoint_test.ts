@@ -282,3 +282,23 @@ test("an address where nobody answers is asked at a steady rate, and whoever beg
   world.timers.advance(1100);
   expect(a.met.map(({ id }) => id)).toEqual(["b"]);
 });
+
+test("a reply sent during delivery carries the only acknowledgment", () => {
+  const world = new UdpWorld("1");
+  const a = world.join("a");
+  const b: Inhabitant = world.join("b", {
+    onMessage: () => void b.endpoint.send(a.id, Buffer.from("pong"), true),
+  });
+  a.endpoint.learn(b.id, "b");
+  b.endpoint.greet("a");
+  world.timers.advance(1000);
+  const senders: string[] = [];
+  world.sniff = (_datagram, from) => {
+    // An acknowledgment loop would keep virtual time from advancing.
+    if (senders.push(from) > 10) b.endpoint.close();
+  };
+  void a.endpoint.send(b.id, Buffer.from("ping"));
+  world.timers.advance(HEALED_MS);
+  expect(senders).toEqual(["a", "b"]);
+  expect(a.endpoint.isBusy).toBe(false);
+});
