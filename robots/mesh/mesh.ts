@@ -20,7 +20,13 @@ import { senderOf } from "./message.ts";
 import { newLife } from "../engine/life_number.ts";
 import { MeshCore, type MeshSurroundings } from "./mesh_core.ts";
 import { checkOptions, type MeshOptions } from "./mesh_options.ts";
-import { greetRegularly, type Keyring, type MeshTransport, openUdp } from "./mesh_transport.ts";
+import {
+  greetRegularly,
+  type Keyring,
+  type MeshTransport,
+  openUdp,
+  tryAdvertisedAddress,
+} from "./mesh_transport.ts";
 import type { MeshEvents, MeshPeer, MeshStatus } from "./mesh_status.ts";
 import { MeshStore } from "./mesh_store.ts";
 import { OwnTimers } from "./own_timers.ts";
@@ -361,7 +367,8 @@ export class Mesh implements AsyncDisposable {
    * the same name: the one that came later has to go. If somebody answers there, the two find out which that is.
    */
   #beginAgain(life: number, address = ""): void {
-    if (address !== "" && address !== this.#transport.address) this.#transport.greet?.(address);
+    if (address !== this.#transport.address)
+      tryAdvertisedAddress(address, (at) => this.#transport.greet?.(at));
     this.#outlived += 1;
     const nowMs = REAL_TIME.nowMs();
     this.#isNewcomer ??= nowMs - (this.#metMs ?? nowMs) < NEWCOMER_MS;
@@ -388,7 +395,7 @@ export class Mesh implements AsyncDisposable {
 
   #memberChanged(kind: MemberEventKind, { id, address }: Member): void {
     this.#metMs ??= REAL_TIME.nowMs();
-    if (address !== "") this.#transport.learn?.(id as RobotId, address);
+    tryAdvertisedAddress(address, (at) => this.#transport.learn?.(id as RobotId, at));
     this.#store.memberChanged(id);
     this.#listeners.tell("peer", { kind, id });
   }

@@ -9,7 +9,13 @@ import type { RobotId } from "../engine/ids.ts";
 import type { HearsayEvent } from "../runtime/events.ts";
 import { compareMembers, type Member } from "./member.ts";
 import { OBSERVE, REPORT } from "./message.ts";
-import { greetRegularly, type MeshTransport, openUdp, type UdpOptions } from "./mesh_transport.ts";
+import {
+  greetRegularly,
+  type MeshTransport,
+  openUdp,
+  type UdpOptions,
+  tryAdvertisedAddress,
+} from "./mesh_transport.ts";
 import { OBSERVER_LEASE_MS } from "./observers.ts";
 import { OwnTimers } from "./own_timers.ts";
 import { decodeReport } from "./report.ts";
@@ -118,7 +124,7 @@ export class MeshObserver implements AsyncDisposable {
     if (known !== undefined && compareMembers(member, known) <= 0) return;
     this.#members.set(id, member);
     if (known?.life === life) return;
-    if (address !== "") this.#transport.learn?.(id as RobotId, address);
+    tryAdvertisedAddress(address, (at) => this.#transport.learn?.(id as RobotId, at));
     this.#ask(id);
   }
 }

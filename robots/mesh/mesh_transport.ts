@@ -79,6 +79,15 @@ export function greetRegularly(
   after(delayMs, () => greetRegularly(transport, addresses, isAlone, after));
 }
 
+/** Calls `use` with an address advertised by a peer. Ignores an address that is empty or that `use` rejects. */
+export function tryAdvertisedAddress(address: string, use: (address: string) => void): void {
+  try {
+    if (address !== "") use(address);
+  } catch {
+    // Remote input must not crash this node. The peer may still be reachable at its source address.
+  }
+}
+
 /** @throws RangeError for a name that no node can have; Error when the address cannot be used. */
 export function openUdp(options: UdpOptions, life: string): Promise<MeshTransport> {
   const { id, bind = 0, keys = [], insecure = false, retry = {}, faults } = options;

@@ -63,15 +63,19 @@ export class DatagramSocket implements DatagramMedium {
   /** The source of each datagram is the address that it came from. */
   start(handlers: TransportHandlers): Promise<void> {
     this.#socket.on("message", (datagram, { address, port }) => {
-      if (!this.#isClosed) handlers.message(datagram, joined(address, port));
+      // Source port 0 is legal (RFC 768), but cannot be replied to.
+      if (!this.#isClosed && port !== 0) handlers.message(datagram, joined(address, port));
     });
     return SENT;
   }
 
   send(to: RobotId, datagram: Uint8Array): Promise<void> {
-    const { host, port } = separated(this.#routes.of(to));
-    // What cannot be sent is lost.
-    if (!this.#isClosed) this.#socket.send(datagram, port, host, () => {});
+    try {
+      const { host, port } = separated(this.#routes.of(to));
+      if (!this.#isClosed) this.#socket.send(datagram, port, host, () => {});
+    } catch {
+      // Receive handlers and timers call this, so treat an unusable address as packet loss.
+    }
     return SENT;
   }
 

@@ -1,7 +1,8 @@
 /**
  * The transport on real sockets: who may listen where, greetings by name, and what happens at the end.
  */
-import { afterEach, describe, expect, test } from "vitest";
+import { Socket } from "node:dgram";
+import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { robotId } from "../../../../robots/engine/ids.ts";
 import {
   type DatagramTransport,
@@ -9,6 +10,7 @@ import {
   type PeerInfo,
   type UdpTransportOptions,
 } from "../../../../robots/transport/udp/udp_transport.ts";
+import { Mesh } from "../../../../robots/mesh/mod.ts";
 import { eventually } from "../../../support/eventually.ts";
 
 const KEY = new Uint8Array(32).fill(7);
@@ -86,3 +88,26 @@ test("what was sent just before the end arrives", async () => {
   await eventually(() => b.texts.length > 0);
   expect(b.texts).toEqual(["a: goodbye"]);
 });
+
+test("ignores a datagram from source port 0", async () => {
+  const bind = vi.spyOn(Socket.prototype, "bind");
+  onTestFinished(() => bind.mockRestore());
+  await open("a", { keys: [KEY] });
+  // Sending from port 0 needs a raw socket, so emit the event instead.
+  const socket = bind.mock.contexts[0] as Socket;
+  const source = { address: "127.0.0.1", family: "IPv4", port: 0, size: 1 };
+  expect(() => socket.emit("message", Buffer.of(3), source)).not.toThrow();
+});
+
+test.each(["127.0.0.1:0", "no-port", "[]:1"])(
+  "a mesh tolerates a peer that advertises %s",
+  async (address) => {
+    await using a = await Mesh.open({ id: "a" });
+    const events: unknown[] = [];
+    a.on("peer", ({ id }) => events.push(id));
+    const transport = Object.assign(await openUdpTransport({ self: "b" }), { address });
+    await using b = await Mesh.open({ id: "b", transport, peers: [a.status().address] });
+    await eventually(() => a.status().alive === 1);
+    expect(events).toContain(b.id);
+  },
+);
