@@ -103,7 +103,8 @@ export function readWrite(reader: ByteReader): KvWrite {
   const kind = reader.number();
   const parts = partsOf(clock, stamp.node);
   if (stamp.node === "" || parts.number === 0 || kind > TEXT) reader.fail();
-  // A copy: what is kept must not keep the message.
-  const value = kind === TEXT ? reader.text() : kind === BYTES ? reader.bytes().slice() : undefined;
+  // Copy so that the state does not share memory with the message; `Buffer.slice` returns a view.
+  const value =
+    kind === TEXT ? reader.text() : kind === BYTES ? new Uint8Array(reader.bytes()) : undefined;
   return { ...stamp, ...parts, value };
 }

@@ -110,7 +110,7 @@ export function checkKey(key: string): void {
 
 /** `undefined` for what no member of ours can have written. */
 export function decodeValue(value: KvValue): Value | undefined {
-  if (typeof value !== "string") return value.slice(1);
+  if (typeof value !== "string") return new Uint8Array(value.subarray(1));
   try {
     return parseJson(value) as Json;
   } catch {

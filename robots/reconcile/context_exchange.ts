@@ -64,7 +64,7 @@ export class ContextExchange {
   receive(reader: ByteReader, nowMs: number): ReceiveResult {
     const what = reader.fixed(1);
     const digest = readDigest(reader);
-    const bytes = reader.raw(reader.left).slice();
+    const bytes = new Uint8Array(reader.raw(reader.left));
     if (!reader.end || what > ANSWER_TO_EQUAL) return refused("malformed");
     const context = this.#state.entries.causalContext;
     if (context === undefined) return refused("unsupported");

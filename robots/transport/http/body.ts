@@ -29,7 +29,7 @@ export function unpack(body: Uint8Array): Uint8Array[] | undefined {
   const reader = new ByteReader(body);
   const datagrams: Uint8Array[] = [];
   // Copies: a part that waits for the rest of its message must not keep the whole body.
-  while (reader.left > 0) datagrams.push(reader.bytes().slice());
+  while (reader.left > 0) datagrams.push(new Uint8Array(reader.bytes()));
   return reader.ok ? datagrams : undefined;
 }
 

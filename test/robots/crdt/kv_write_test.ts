@@ -73,3 +73,12 @@ describe("writes with one stamp, as only a broken node makes them", () => {
     expect(new KvMap("z").join(entry, 5)).toBe("malformed");
   });
 });
+
+test("reusing a joined Buffer leaves the stored value intact", () => {
+  const [a, b] = [new KvMap("a"), new KvMap("b")];
+  a.set("x", Uint8Array.of(1, 2, 3), 0);
+  const entry = Buffer.from(a.entry("x")!);
+  b.join(entry, 0);
+  entry.fill(9);
+  expect(b.get("x")).toEqual(Uint8Array.of(1, 2, 3));
+});

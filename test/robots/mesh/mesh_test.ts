@@ -288,3 +288,17 @@ test("a closed mesh lets its process end", async () => {
   const { stdout } = await promisify(execFile)(process.execPath, args);
   expect(stdout).toBe("true\n");
 });
+
+test("mutating written, read or emitted bytes leaves the stored value intact", async () => {
+  const [a, b] = await meshOf(["a", "b"]);
+  const changes = b!.changes();
+  const written = Buffer.of(1, 2, 3);
+  a!.set("blob", written);
+  written.fill(7);
+  const change = (await changes.next()).value as { value: Uint8Array };
+  change.value.fill(8);
+  for (const mesh of [a!, b!]) {
+    (mesh.get("blob") as Uint8Array).fill(9);
+    expect(mesh.get("blob")).toEqual(Uint8Array.of(1, 2, 3));
+  }
+});
