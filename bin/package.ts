@@ -3,13 +3,22 @@
  * its own. The repository itself runs from source and needs none of it.
  *
  * ```sh
- * node bin/package.ts [FOLDER]      default: dist
+ * node bin/package.ts [DIR]      DIR must be absent or empty; the default, dist/, is replaced
  * ```
  *
  * @module
  */
 import { execFileSync } from "node:child_process";
-import { cpSync, globSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import {
+  cpSync,
+  existsSync,
+  globSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { join, resolve } from "node:path";
 import { MANIFEST, ROOT, withPublicImports } from "./entries.ts";
 
@@ -31,7 +40,17 @@ const AS_IT_IS = [
 const MODULE_NAMES = /(?<=new URL\("[^"]+|(?:from |import\()"\.[^"]+)\.ts(?=")/g;
 
 const folder = resolve(process.argv[2] ?? join(ROOT, "dist"));
-rmSync(folder, { recursive: true, force: true });
+if (process.argv[2] === undefined) {
+  rmSync(folder, { recursive: true, force: true });
+} else if (
+  existsSync(folder) &&
+  (!statSync(folder).isDirectory() || readdirSync(folder).length > 0)
+) {
+  console.error(
+    `cannot build the package because the output directory must be absent or empty: got ${folder}`,
+  );
+  process.exit(2);
+}
 const compiler = join(ROOT, "node_modules/typescript/bin/tsc");
 const args = [compiler, "--project", join(ROOT, "tsconfig.package.json"), "--outDir", folder];
 execFileSync(process.execPath, args, { stdio: "inherit" });

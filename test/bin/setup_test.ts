@@ -230,3 +230,17 @@ function oldNode(): string | undefined {
       return Number(/^v(\d+)/.exec(stdout ?? "")?.[1] ?? Infinity) < 22;
     });
 }
+
+it.each([".", "notes.txt"])(
+  "packaging refuses the occupied path %s and deletes nothing",
+  (path) => {
+    const directory = mkdtempSync(join(tmpdir(), "hearsay-occupied-"));
+    onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+    writeFileSync(join(directory, "notes.txt"), "unrelated");
+    const args = [join(ROOT, "bin/package.ts"), join(directory, path)];
+    const { status, stderr } = spawnSync(process.execPath, args, { encoding: "utf8" });
+    expect(status).toBe(2);
+    expect(stderr).toMatch(/^cannot build the package .* absent or empty: got .*\n$/);
+    expect(readFileSync(join(directory, "notes.txt"), "utf8")).toBe("unrelated");
+  },
+);
