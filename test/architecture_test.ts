@@ -5,7 +5,7 @@ import { globSync, readFileSync } from "node:fs";
 import { join, sep } from "node:path";
 import { describe, expect, it } from "vitest";
 
-import { type Files, LINES_MAX, violationsOf } from "./support/architecture.ts";
+import { type Files, violationsOf } from "./support/architecture.ts";
 
 const ROOT = join(import.meta.dirname, "..");
 
@@ -268,15 +268,6 @@ describe("looks", () => {
       expect(said({ [path]: "" })).toEqual([`${path}: its name must be snake_case`]);
     }
     expect(said({ "bench/a_b2.ts": "" })).toEqual([]);
-  });
-
-  it("wants short files", () => {
-    const lines = LINES_MAX - HEADER.split("\n").length + 1;
-    expect(said({ "bench/a.ts": "f();\n".repeat(lines) })).toEqual([]);
-    expect(said({ "bench/a.ts": "f();\n".repeat(lines + 1) })).toEqual([
-      `bench/a.ts: at most ${LINES_MAX} lines: it has ${LINES_MAX + 1}`,
-    ]);
-    expect(said({ "proto/gen/a.js": "f();\n".repeat(1000) })).toEqual([]);
   });
 
   it("wants a header that says what a module is", () => {

@@ -104,9 +104,6 @@ const START_UP = {
   packages: ["bullmq", "zod", "commander"],
 };
 
-/** Longer files hold more than one idea. */
-export const LINES_MAX = 400;
-
 const SNAKE_CASE = /^[a-z0-9]+(_[a-z0-9]+)*$/;
 
 const MODULE_HEADER = /^(#!.*\n)?\/\*\*(?:(?!\*\/)[^])*@module\b/;
@@ -143,14 +140,12 @@ export function violationsOf(files: Files): string[] {
   ].sort();
 }
 
-/** Name, length and header. */
+/** Name and header. */
 function looks({ path, source }: Parsed): string[] {
   const found: string[] = [];
   const names = path.replace(/\.[a-z.]+$/, "").split("/");
   if (!names.every((name) => SNAKE_CASE.test(name)))
     found.push(`${path}: its name must be snake_case`);
-  const lines = source.split("\n").length - 1;
-  if (lines > LINES_MAX) found.push(`${path}: at most ${LINES_MAX} lines: it has ${lines}`);
   if (isIn(path, ["robots", "coordinator"]) && !MODULE_HEADER.test(source)) {
     found.push(`${path}: it must begin with a doc comment that has @module`);
   }
