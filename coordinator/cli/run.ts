@@ -29,8 +29,8 @@ import { watchRun, type WatchedRun } from "../watch/watch_run.ts";
 import { controlOption } from "./watch.ts";
 import { untilSignal } from "./serve.ts";
 import { onSignals } from "./signals.ts";
-import { commandLine } from "./sim_run.ts";
 import {
+  commandLine,
   choiceOption,
   dirOption,
   exchangeOption,

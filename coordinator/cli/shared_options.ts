@@ -4,10 +4,11 @@
  * @module
  */
 import { hostname } from "node:os";
-import { Option } from "commander";
+import { type Command, Option } from "commander";
 import { type Exchange, EXCHANGES } from "../../robots/engine/robot.ts";
 import { cacheFolder } from "../../robots/platform/cache_folder.ts";
 import { LOG_LEVELS } from "../../robots/platform/logger.ts";
+import { shellQuote } from "../observe/printable.ts";
 import { type FoundRedis, findRedis, LOCAL_URL } from "../redis_server/find.ts";
 import type { RunName } from "../redis/keys.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
@@ -95,4 +96,30 @@ export function findRedisWith(
   log: (line: string) => void,
 ): Promise<FoundRedis> {
   return findRedis({ url, env: process.env, cacheDir: cacheFolder(), log });
+}
+
+/**
+ * The command line of `command`: the options that were given, also by variables, some with another value.
+ *
+ * @param changed Values by an option's name, such as `seeds`; `undefined` leaves it out.
+ */
+export function commandLine(
+  command: Command,
+  changed: Readonly<Record<string, string | undefined>>,
+): string {
+  const words = ["hearsay", command.name()];
+  for (const option of command.options) {
+    const name = option.attributeName();
+    const given = ["cli", "env"].includes(command.getOptionValueSource(name) ?? "");
+    const value =
+      name in changed ? changed[name] : given ? command.getOptionValue(name) : undefined;
+    if (value === undefined) continue;
+    // What takes no value is there or not; `--no-…` is the same option turned round.
+    if (!option.required && !option.optional) {
+      if (value === !option.negate) words.push(option.long!);
+    } else {
+      words.push(option.long!, shellQuote(String(value)));
+    }
+  }
+  return words.join(" ");
 }

@@ -8,8 +8,8 @@ import { countSeeds, describeSeeds } from "../experiment/seeds.ts";
 import { scenarioOf } from "../experiment/series.ts";
 import { sweep, type SweepResult } from "../experiment/sweep.ts";
 import { counted } from "../../robots/engine/format.ts";
-import { shellQuote } from "../observe/printable.ts";
 import { progressOn, type ProgressView } from "../observe/progress.ts";
+import { commandLine } from "./shared_options.ts";
 import { Interruption } from "./signals.ts";
 import { settleFailure, type Settled } from "./sim_failure.ts";
 import { printReport } from "./sim_report.ts";
@@ -89,30 +89,4 @@ function printRest(
     const line = commandLine(command, { seeds: rest });
     process.stderr.write(`hearsay: interrupted before seed ${next}; go on with: ${line}\n`);
   }
-}
-
-/**
- * The command line of `command`: the options that were given, also by variables, some with another value.
- *
- * @param changed Values by an option's name, such as `seeds`; `undefined` leaves it out.
- */
-export function commandLine(
-  command: Command,
-  changed: Readonly<Record<string, string | undefined>>,
-): string {
-  const words = ["hearsay", command.name()];
-  for (const option of command.options) {
-    const name = option.attributeName();
-    const given = ["cli", "env"].includes(command.getOptionValueSource(name) ?? "");
-    const value =
-      name in changed ? changed[name] : given ? command.getOptionValue(name) : undefined;
-    if (value === undefined) continue;
-    // What takes no value is there or not; `--no-…` is the same option turned round.
-    if (!option.required && !option.optional) {
-      if (value === !option.negate) words.push(option.long!);
-    } else {
-      words.push(option.long!, shellQuote(String(value)));
-    }
-  }
-  return words.join(" ");
 }

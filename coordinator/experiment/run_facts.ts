@@ -5,12 +5,12 @@
  * @module
  */
 import { robotName } from "../../robots/engine/ids.ts";
+import type { Exchange } from "../../robots/engine/robot.ts";
 import { describeRule } from "../../robots/faults/describe.ts";
-import { isPartitionRule, type Rule } from "../../robots/faults/plan.ts";
+import { type FaultPlan, isPartitionRule, type Rule } from "../../robots/faults/plan.ts";
 import { PAYLOAD } from "../observe/event_recording.ts";
 import type { CutInForce, PlanHistory } from "../observe/plan_history.ts";
 import type { RunConfig } from "../redis/run_config.ts";
-import { DEFAULT_SCENARIO, type Scenario } from "../simulation/scenario.ts";
 import type { FaultFacts, RunFacts } from "../web/client/run.ts";
 import {
   EXPECTED_PERIODS_MAX,
@@ -19,6 +19,27 @@ import {
   expectedShares,
 } from "./expected_course.ts";
 import { everyMessageChances } from "./theory.ts";
+
+/** Settings of a real or simulated run. The simulator's `Scenario` satisfies this interface. */
+export interface RunParameters {
+  readonly system: string;
+  readonly robots: number;
+  readonly words: number;
+  readonly copies: number;
+  readonly exchange: Exchange;
+  readonly strategy?: string | undefined;
+  readonly fanout: number;
+  readonly gossipMs: number;
+  readonly latencyMs: number;
+  readonly latencyJitterMs: number;
+  readonly plan: FaultPlan;
+  readonly faultsMs: number;
+}
+
+const SECRET_SYSTEM = "secret";
+
+/** Real runs have no configured latency, so their expected curve assumes 1 to 10 ms. */
+const ASSUMED_LATENCY = { latencyMs: 1, latencyJitterMs: 9 };
 
 /** The facts of a run of real robots. */
 export function factsOfRun(
@@ -29,7 +50,8 @@ export function factsOfRun(
 ): RunFacts {
   const words = secret.wordCount;
   const same = { robots, words, copies, exchange, fanout, gossipMs, faultsMs: endMs };
-  const facts = factsOf({ ...DEFAULT_SCENARIO, ...same, plan: plans.first }, endMs, beganMs);
+  const parameters = { system: SECRET_SYSTEM, ...ASSUMED_LATENCY, ...same, plan: plans.first };
+  const facts = factsOf(parameters, endMs, beganMs);
   return { ...facts, faults: plans.cuts.map((each) => cut(each, endMs)) };
 }
 
@@ -39,10 +61,10 @@ export function factsOfRun(
  * @param endMs When it ended.
  * @param beganMs When robots began to gossip.
  */
-export function factsOf(scenario: Scenario, endMs: number, beganMs = 0): RunFacts {
-  const { system, robots, words, strategy, gossipMs, plan, faultsMs } = scenario;
+export function factsOf(parameters: RunParameters, endMs: number, beganMs = 0): RunFacts {
+  const { system, robots, words, strategy, gossipMs, plan, faultsMs } = parameters;
   const periods = Math.min(EXPECTED_PERIODS_MAX, Math.ceil(endMs / gossipMs));
-  const shares = expectedShares(expectationOf(scenario), periods);
+  const shares = expectedShares(expectationOf(parameters), periods);
   const names = Array.from({ length: robots }, (_, robot) => robotName(robot));
   return {
     endS: endMs / 1000,
@@ -53,7 +75,7 @@ export function factsOf(scenario: Scenario, endMs: number, beganMs = 0): RunFact
       return cut({ rule, fromMs: afterMs, toMs: untilMs }, faultsMs);
     }),
     roundS: gossipMs / 1000,
-    ...(system === DEFAULT_SCENARIO.system && {
+    ...(system === SECRET_SYSTEM && {
       gossip: {
         words,
         payload: PAYLOAD,
@@ -78,9 +100,9 @@ function cut({ rule, fromMs, toMs }: CutInForce, endMs: number): FaultFacts {
 }
 
 /** What theory needs to know of a scenario. Cuts and kills are not expected. */
-export function expectationOf(scenario: Omit<Scenario, "faultsMs">): Expectation {
-  const { robots, copies, exchange, fanout, gossipMs, latencyMs, latencyJitterMs } = scenario;
-  const { rules } = scenario.plan;
+export function expectationOf(parameters: Omit<RunParameters, "faultsMs">): Expectation {
+  const { robots, copies, exchange, fanout, gossipMs, latencyMs, latencyJitterMs } = parameters;
+  const { rules } = parameters.plan;
   return {
     robots,
     copies,

@@ -15,7 +15,8 @@ import { UserError } from "../../robots/platform/user_error.ts";
 import { sha256 } from "../../robots/storage/write_atomically.ts";
 import { type PageServer, servePages } from "../web/http_server.ts";
 import type { LiveFeed } from "./live_feed.ts";
-import { METRICS_TYPE } from "./metrics.ts";
+
+const METRICS_TYPE = "text/plain; version=0.0.4; charset=utf-8";
 
 export interface LiveServerOptions {
   readonly feed: LiveFeed;

@@ -5,8 +5,6 @@
  */
 import type { RunTally } from "../observe/run_tally.ts";
 
-export const METRICS_TYPE = "text/plain; version=0.0.4; charset=utf-8";
-
 /** @param isOver Whether the run has ended. */
 export function metricsText(tally: RunTally, isOver: boolean): string {
   const robots = [...tally.robots.values()];

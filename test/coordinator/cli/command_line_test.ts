@@ -1,7 +1,7 @@
 import { Command, Option } from "commander";
 import { expect, test } from "vitest";
 
-import { commandLine } from "../../../coordinator/cli/sim_run.ts";
+import { commandLine } from "../../../coordinator/cli/shared_options.ts";
 
 function made(...args: string[]): Command {
   return new Command("sim")
