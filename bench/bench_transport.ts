@@ -3,10 +3,10 @@
  *
  * @module
  */
-import { close, connect, whenReady } from "../coordinator/redis/connect.ts";
+import { close, connect, whenReady } from "../robots/redis/connect.ts";
 import type { RobotId } from "../robots/engine/ids.ts";
 import { FaultyTransport } from "../robots/faults/faulty_transport.ts";
-import { RedisStreamsTransport } from "../robots/transport/redis_streams.ts";
+import { RedisStreamsTransport } from "../robots/transport/redis/redis_streams.ts";
 import type { Transport } from "../robots/transport/transport.ts";
 
 /** More than any bench leaves unread: refusing messages is not what is measured. */

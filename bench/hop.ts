@@ -7,7 +7,7 @@
  * @module
  */
 import type { Redis } from "ioredis";
-import { connect, whenReady } from "../coordinator/redis/connect.ts";
+import { connect, whenReady } from "../robots/redis/connect.ts";
 import { messageId } from "../robots/engine/ids.ts";
 import { decodeMessage, encodeMessage } from "../robots/runtime/envelope.ts";
 import { withDeadline } from "../robots/platform/deadline.ts";

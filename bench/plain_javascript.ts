@@ -43,7 +43,7 @@ export function writePlainJavascript(): PlainProgram {
   write(join(folder, wire), readFileSync(join(ROOT, wire), "utf8"));
   write(join(folder, "package.json"), '{ "type": "module" }\n');
   symlinkSync(join(ROOT, "node_modules"), join(folder, "node_modules"));
-  return { path: join(folder, "coordinator/robot_process/main.js"), folder, remove };
+  return { path: join(folder, "robots/main.js"), folder, remove };
 }
 
 function write(path: string, content: string): void {

@@ -7,14 +7,14 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { tmpdir } from "node:os";
 import type { Redis } from "ioredis";
-import { close, connect, whenReady } from "../coordinator/redis/connect.ts";
-import type { RunName } from "../coordinator/redis/keys.ts";
-import { RunStore } from "../coordinator/redis/run_store.ts";
+import { close, connect, whenReady } from "../robots/redis/connect.ts";
+import type { RunName } from "../robots/redis/keys.ts";
+import { RunStore } from "../robots/redis/run_store.ts";
 import {
   type ChildOrder,
   type ChildSettings,
   SETTINGS_VARIABLE,
-} from "../coordinator/robot_process/host_protocol.ts";
+} from "../robots/process/host_protocol.ts";
 import { NO_FAULTS } from "../robots/faults/plan.ts";
 import { type RobotId, robotId } from "../robots/engine/ids.ts";
 import { monotonicNowMs } from "../robots/platform/clock.ts";

@@ -44,7 +44,7 @@ async function run({ redisUrl, quick, progress }: BenchContext): Promise<Row[]> 
     ours,
     source: {
       ...ours,
-      args: [...ours.args.slice(0, -1), join(ROOT, "coordinator/robot_process/main.ts")],
+      args: [...ours.args.slice(0, -1), join(ROOT, "robots/main.ts")],
     },
     plain: { args: [plain.path], env: {} },
   } satisfies Record<string, Program>;

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { ChildOrder } from "../coordinator/robot_process/host_protocol.ts";
+import type { ChildOrder } from "../robots/process/host_protocol.ts";
 
 /** `begin` discards earlier ticks; `end` returns those since then. */
 export type TickRequest =

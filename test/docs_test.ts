@@ -66,7 +66,9 @@ describe.each(pages)("%s", (page) => {
   });
 
   it("names variables of the environment that the program reads", () => {
-    const sources = globSync(["coordinator/**/*.ts", "bin/*.mjs"], { cwd: ROOT }).map(read).join();
+    const sources = globSync(["{robots,coordinator}/**/*.ts", "bin/*.mjs"], { cwd: ROOT })
+      .map(read)
+      .join();
     const compose = read("docker-compose.yml");
     const named = new Set(text.match(/\bHEARSAY_[A-Z_]*[A-Z]\b/g));
     const unknown = [...named].filter((name) => {
@@ -129,7 +131,7 @@ describe("the command line", () => {
 });
 
 describe("examples in doc comments", () => {
-  const sources = globSync(["robots/**/*.ts", "coordinator/**/*.ts"], { cwd: ROOT });
+  const sources = globSync("{robots,coordinator}/**/*.ts", { cwd: ROOT });
   const examples = sources.flatMap((path) =>
     examplesOf(join(ROOT, path), read(path)).map((example) => [path, example] as const),
   );

@@ -10,7 +10,7 @@ import type { Redis } from "ioredis";
 import type { RobotId } from "../../robots/engine/ids.ts";
 import type { Logger } from "../../robots/platform/logger.ts";
 import { sleep, withDeadline } from "../../robots/platform/deadline.ts";
-import { close, connect } from "../redis/connect.ts";
+import { close, connect } from "../../robots/redis/connect.ts";
 
 const QUEUE = "supervision";
 

@@ -12,7 +12,7 @@ import type { Redis } from "ioredis";
 import { withDeadline } from "../../robots/platform/deadline.ts";
 import { monotonicNowMs } from "../../robots/platform/clock.ts";
 import type { Logger } from "../../robots/platform/logger.ts";
-import { close, connect } from "../redis/connect.ts";
+import { close, connect } from "../../robots/redis/connect.ts";
 
 /** Shortest period that BullMQ can beat: one job takes a few round trips. */
 export const BULLMQ_PERIOD_MS_MIN = 10;

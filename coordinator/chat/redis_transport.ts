@@ -5,9 +5,9 @@
  */
 import { type RobotId, robotId } from "../../robots/engine/ids.ts";
 import { FaultyTransport } from "../../robots/faults/faulty_transport.ts";
-import { RedisStreamsTransport } from "../../robots/transport/redis_streams.ts";
-import { close, connect, whenReady } from "../redis/connect.ts";
-import { type RunName, runKeys } from "../redis/keys.ts";
+import { RedisStreamsTransport } from "../../robots/transport/redis/redis_streams.ts";
+import { close, connect, whenReady } from "../../robots/redis/connect.ts";
+import { type RunName, runKeys } from "../../robots/redis/keys.ts";
 import type { OpenTransport } from "./transports.ts";
 
 /** Who has not said for so long that it is there is left out, and its inbox goes. */

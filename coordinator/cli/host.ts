@@ -6,7 +6,7 @@
 import { Argument, Command, Option } from "commander";
 import { type LogLevel, makeLogger } from "../../robots/platform/logger.ts";
 import { Host } from "../host/host.ts";
-import type { RunName } from "../redis/keys.ts";
+import type { RunName } from "../../robots/redis/keys.ts";
 import { checkNeeds, CONNECTIONS } from "../redis_server/needs.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
 import { onSignals } from "./signals.ts";

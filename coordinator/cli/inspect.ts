@@ -7,8 +7,8 @@ import { type Command, Option } from "commander";
 import type { RobotId } from "../../robots/engine/ids.ts";
 import { secretCodec } from "../../robots/secret/codec.ts";
 import { sleep } from "../../robots/platform/deadline.ts";
-import { close, connect, whenReady } from "../redis/connect.ts";
-import type { RunName } from "../redis/keys.ts";
+import { close, connect, whenReady } from "../../robots/redis/connect.ts";
+import type { RunName } from "../../robots/redis/keys.ts";
 import {
   eventRecord,
   inboxRecord,
@@ -19,8 +19,13 @@ import { describeRecord } from "./inspect_text.ts";
 import { checkRobots } from "../nemesis/change_faults.ts";
 import { commandOnRun, type OpenRun, type RunFlags, withRun } from "./open_run.ts";
 import { endOnClosedPipe } from "./signals.ts";
-import { compareIds, newestEntries, newestId, nextEntries } from "../redis/scan_stream.ts";
-import type { StreamEntry } from "../../robots/transport/stream_entry.ts";
+import {
+  compareIds,
+  newestEntries,
+  newestId,
+  nextEntries,
+} from "../../robots/redis/scan_stream.ts";
+import type { StreamEntry } from "../../robots/transport/redis/stream_entry.ts";
 import { robotId, wholeNumber } from "./values.ts";
 
 const STREAMS = ["events", "quarantine", "inbox", "all"] as const;

@@ -5,7 +5,7 @@
  * @module
  */
 import { Command, CommanderError } from "commander";
-import { refusalOf } from "../redis/refusal.ts";
+import { refusalOf } from "../../robots/redis/refusal.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
 import { VERSION } from "../../robots/platform/version.ts";
 import { printable } from "../observe/printable.ts";

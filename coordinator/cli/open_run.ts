@@ -5,10 +5,10 @@
  * @module
  */
 import { Argument, Command } from "commander";
-import { close, connect, whenReady } from "../redis/connect.ts";
+import { close, connect, whenReady } from "../../robots/redis/connect.ts";
 import type { FoundRedis } from "../redis_server/find.ts";
-import type { RunName } from "../redis/keys.ts";
-import { type RunDescription, RunStore } from "../redis/run_store.ts";
+import type { RunName } from "../../robots/redis/keys.ts";
+import { type RunDescription, RunStore } from "../../robots/redis/run_store.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
 import { dirOption, redisOfRun, redisOption } from "./shared_options.ts";
 import { runName } from "./values.ts";

@@ -10,7 +10,7 @@ import { DELAY_MS_MAX, DUPLICATE_COPIES_MAX } from "../../robots/faults/plan.ts"
 import { lookUntil } from "../../robots/platform/deadline.ts";
 import { makeLogger } from "../../robots/platform/logger.ts";
 import { CHUNK_BYTES_MAX, SECRET_BYTES_MAX } from "../../robots/secret/split.ts";
-import type { RunName } from "../redis/keys.ts";
+import type { RunName } from "../../robots/redis/keys.ts";
 import { checkNeeds, needsOfRun } from "../redis_server/needs.ts";
 import { Run } from "../run/run.ts";
 import { HEALTHY_MS, killEveryMsMin } from "../policy/restart_policy.ts";

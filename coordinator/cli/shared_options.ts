@@ -10,7 +10,7 @@ import { cacheFolder } from "../../robots/platform/cache_folder.ts";
 import { LOG_LEVELS } from "../../robots/platform/logger.ts";
 import { shellQuote } from "../observe/printable.ts";
 import { type FoundRedis, findRedis, LOCAL_URL } from "../redis_server/find.ts";
-import type { RunName } from "../redis/keys.ts";
+import type { RunName } from "../../robots/redis/keys.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
 import { recordedRun } from "../run/output_folder.ts";
 import { hostName } from "./values.ts";

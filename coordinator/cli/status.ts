@@ -7,12 +7,12 @@ import { ownCommand } from "../../robots/platform/own_command.ts";
 import type { Command } from "commander";
 import { counted } from "../../robots/engine/format.ts";
 import { monotonicNowMs } from "../../robots/platform/clock.ts";
-import { hasEnded } from "../redis/run_config.ts";
+import { hasEnded } from "../../robots/redis/run_config.ts";
 import { seconds } from "../observe/footer.ts";
 import { printable } from "../observe/printable.ts";
 import { type RobotStatus, type RunStatus, takeSnapshot } from "./status_snapshot.ts";
 import { type Cell, type Column, type TableStyle, styled, table } from "./table.ts";
-import type { RunName } from "../redis/keys.ts";
+import type { RunName } from "../../robots/redis/keys.ts";
 import { commandOnRun, type RunFlags, withRun } from "./open_run.ts";
 import { jsonOption } from "./shared_options.ts";
 

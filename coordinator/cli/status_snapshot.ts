@@ -9,16 +9,21 @@ import { monotonicNowMs } from "../../robots/platform/clock.ts";
 import { inboxSizes } from "../observe/backlogs.ts";
 import { RunTally } from "../observe/run_tally.ts";
 import { Leases } from "../redis/leases.ts";
-import { eventOf } from "../redis/event_stream.ts";
-import { askRedisOffsetMs } from "../redis/redis_clock.ts";
-import type { RunStore } from "../redis/run_store.ts";
-import { hasEnded, type RosterEntry, type RunConfig, type RunState } from "../redis/run_config.ts";
-import { placeNames } from "../redis/robot_names.ts";
-import type { Claim } from "../policy/winner_protocol.ts";
-import { readWinner } from "../redis/winner_key.ts";
+import { eventOf } from "../../robots/redis/event_stream.ts";
+import { askRedisOffsetMs } from "../../robots/redis/redis_clock.ts";
+import type { RunStore } from "../../robots/redis/run_store.ts";
+import {
+  hasEnded,
+  type RosterEntry,
+  type RunConfig,
+  type RunState,
+} from "../../robots/redis/run_config.ts";
+import { placeNames } from "../../robots/redis/robot_names.ts";
+import type { Claim } from "../../robots/secret/winner_protocol.ts";
+import { readWinner } from "../../robots/redis/winner_key.ts";
 import type { OpenRun } from "./open_run.ts";
 import { inOrder } from "../host/robot_order.ts";
-import { everyEntry } from "../redis/scan_stream.ts";
+import { everyEntry } from "../../robots/redis/scan_stream.ts";
 
 /** One place of a run. `null` is what is not known, or not there. */
 export interface RobotStatus {

@@ -5,9 +5,9 @@
  */
 import type { Command } from "commander";
 import type { RobotId } from "../../robots/engine/ids.ts";
-import type { RunName } from "../redis/keys.ts";
-import type { RunStore } from "../redis/run_store.ts";
-import { hasEnded, type RunState } from "../redis/run_config.ts";
+import type { RunName } from "../../robots/redis/keys.ts";
+import type { RunStore } from "../../robots/redis/run_store.ts";
+import { hasEnded, type RunState } from "../../robots/redis/run_config.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
 import { commandOnRun, type RunFlags, withRun } from "./open_run.ts";
 import { jsonOption } from "./shared_options.ts";

@@ -5,7 +5,7 @@
  */
 import { InvalidArgumentError } from "commander";
 import { isRobotId, type RobotId } from "../../robots/engine/ids.ts";
-import { isRunName, type RunName } from "../redis/keys.ts";
+import { isRunName, type RunName } from "../../robots/redis/keys.ts";
 
 const DECIMAL = /^[+-]?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i;
 

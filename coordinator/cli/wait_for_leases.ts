@@ -5,7 +5,7 @@
  */
 import { lookUntil } from "../../robots/platform/deadline.ts";
 import { LEASE_MS, Leases } from "../redis/leases.ts";
-import type { RunStore } from "../redis/run_store.ts";
+import type { RunStore } from "../../robots/redis/run_store.ts";
 import type { RobotId } from "../../robots/engine/ids.ts";
 import { inOrder } from "../host/robot_order.ts";
 

@@ -5,7 +5,7 @@
  */
 import { dirname } from "node:path";
 import { Command, Option } from "commander";
-import { isRunName, type RunName } from "../redis/keys.ts";
+import { isRunName, type RunName } from "../../robots/redis/keys.ts";
 import { newestRun, recordedRun, type RecordedRun, recordIn } from "../run/output_folder.ts";
 import { LiveFeed } from "../watch/live_feed.ts";
 import { serveRun } from "../watch/live_page.ts";

@@ -10,7 +10,7 @@ import { describeRule } from "../../robots/faults/describe.ts";
 import { type FaultPlan, isPartitionRule, type Rule } from "../../robots/faults/plan.ts";
 import { PAYLOAD } from "../observe/event_recording.ts";
 import type { CutInForce, PlanHistory } from "../observe/plan_history.ts";
-import type { RunConfig } from "../redis/run_config.ts";
+import type { RunConfig } from "../../robots/redis/run_config.ts";
 import type { FaultFacts, RunFacts } from "../web/client/run.ts";
 import {
   EXPECTED_PERIODS_MAX,

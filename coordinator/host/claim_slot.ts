@@ -6,7 +6,7 @@
 import { type RobotId, robotId } from "../../robots/engine/ids.ts";
 import { sleep } from "../../robots/platform/deadline.ts";
 import { LEASE_MS, type Leases, RENEW_MS } from "../redis/leases.ts";
-import type { RunStore } from "../redis/run_store.ts";
+import type { RunStore } from "../../robots/redis/run_store.ts";
 import { isDeadHere } from "./lease_holder.ts";
 import { inOrder } from "./robot_order.ts";
 

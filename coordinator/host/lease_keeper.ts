@@ -9,7 +9,7 @@ import { monotonicNowMs } from "../../robots/platform/clock.ts";
 import type { Logger } from "../../robots/platform/logger.ts";
 import { type ControlCommand, ControlReader } from "../redis/control.ts";
 import { type Leases, RENEW_MS } from "../redis/leases.ts";
-import type { RunStore } from "../redis/run_store.ts";
+import type { RunStore } from "../../robots/redis/run_store.ts";
 
 /** How often leases are renewed and commands are read. */
 const PULSE_MS = RENEW_MS / 2;

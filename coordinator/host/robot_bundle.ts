@@ -10,12 +10,12 @@ import { mkdir, readdir, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
 /** What a bundle is made of: these folders… */
-const FOLDERS = ["robots", "coordinator", "proto/gen"];
+const FOLDERS = ["robots", "proto/gen"];
 
 /** …and packages: npm writes this when it has installed any. */
 const INSTALLED = "node_modules/.package-lock.json";
 
-const ENTRY = "coordinator/robot_process/main.ts";
+const ENTRY = "robots/main.ts";
 
 export class RobotBundle {
   /** Where the bundle of the sources is, or would be: its name tells them apart. */

@@ -11,7 +11,7 @@ import {
   type ChildOrder,
   type ChildSettings,
   SETTINGS_VARIABLE,
-} from "../robot_process/host_protocol.ts";
+} from "../../robots/process/host_protocol.ts";
 import { robotProgram } from "./robot_program.ts";
 
 /** How a robot process ended. */

@@ -15,7 +15,7 @@ import { RobotBundle } from "./robot_bundle.ts";
  */
 const V8_FLAGS = ["--max-semi-space-size=1"];
 
-const PROGRAM = fileURLToPath(new URL("../robot_process/main.ts", import.meta.url));
+const PROGRAM = fileURLToPath(new URL("../../robots/main.ts", import.meta.url));
 
 let bundle: RobotBundle | undefined;
 

@@ -9,8 +9,8 @@ import { type FaultPlan, isPartitionRule, NO_FAULTS } from "../../robots/faults/
 import { parsePlan } from "../../robots/faults/plan_schema.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
 import { inOrder } from "../host/robot_order.ts";
-import { hasEnded, type RunConfig } from "../redis/run_config.ts";
-import type { RunStore } from "../redis/run_store.ts";
+import { hasEnded, type RunConfig } from "../../robots/redis/run_config.ts";
+import type { RunStore } from "../../robots/redis/run_store.ts";
 
 const NAMES_MAX = 20;
 

@@ -9,7 +9,7 @@ import { withNetwork } from "../../robots/faults/network_rules.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
 import { inOrder } from "../host/robot_order.ts";
 import { sendControl } from "../redis/control.ts";
-import type { RunStore } from "../redis/run_store.ts";
+import type { RunStore } from "../../robots/redis/run_store.ts";
 import { changeFaults, checkRobots, healed } from "./change_faults.ts";
 
 /** A robot that nobody revives comes back by itself. */

@@ -17,13 +17,13 @@ import { monotonicNowMs } from "../../robots/platform/clock.ts";
 import type { HearsayEvent } from "../../robots/runtime/events.ts";
 import type { Logger } from "../../robots/platform/logger.ts";
 import { mayForget } from "../policy/share_redundancy.ts";
-import { placeNames, robotsInOrder } from "../redis/robot_names.ts";
+import { placeNames, robotsInOrder } from "../../robots/redis/robot_names.ts";
 import { type ControlCommand, sendControl } from "../redis/control.ts";
-import { appendEvents } from "../redis/event_stream.ts";
-import { execAll } from "../redis/pipeline.ts";
-import type { RunStore } from "../redis/run_store.ts";
-import type { RunConfig } from "../redis/run_config.ts";
-import { readWinner } from "../redis/winner_key.ts";
+import { appendEvents } from "../../robots/redis/event_stream.ts";
+import { execAll } from "../../robots/redis/pipeline.ts";
+import type { RunStore } from "../../robots/redis/run_store.ts";
+import type { RunConfig } from "../../robots/redis/run_config.ts";
+import { readWinner } from "../../robots/redis/winner_key.ts";
 
 const BEAT_MS = 50;
 

@@ -5,7 +5,7 @@
  */
 import type { Redis } from "ioredis";
 import { isRobotId, type RobotId } from "../../robots/engine/ids.ts";
-import type { RunKeys } from "../redis/keys.ts";
+import type { RunKeys } from "../../robots/redis/keys.ts";
 
 const COUNT_MS = 250;
 

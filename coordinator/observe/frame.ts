@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { RunState } from "../redis/run_config.ts";
+import type { RunState } from "../../robots/redis/run_config.ts";
 import type { RunView } from "./run_view.ts";
 import {
   convergenceLine,

@@ -4,7 +4,7 @@
  * @module
  */
 import type { MessageCounts, RunTally } from "./run_tally.ts";
-import type { RunConfig, SecretManifest } from "../redis/run_config.ts";
+import type { RunConfig, SecretManifest } from "../../robots/redis/run_config.ts";
 
 /** What `hearsay run --json` prints. Times are milliseconds since the deal. */
 export interface RunResult {

@@ -6,8 +6,8 @@
 import type { Redis } from "ioredis";
 import { isRobotId, type RobotId } from "../../robots/engine/ids.ts";
 import { DELAY_MS_MAX } from "../../robots/faults/plan.ts";
-import type { RunKeys } from "./keys.ts";
-import { newestId } from "./scan_stream.ts";
+import type { RunKeys } from "../../robots/redis/keys.ts";
+import { newestId } from "../../robots/redis/scan_stream.ts";
 
 /** Commands kept: readers poll several times a second. */
 const CONTROL_MAX = 1000;

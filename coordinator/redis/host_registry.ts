@@ -6,8 +6,8 @@
 import type { Redis } from "ioredis";
 import type { HostLoad } from "../policy/fair_share.ts";
 import { LivingHosts } from "../policy/living_hosts.ts";
-import { execAll } from "./pipeline.ts";
-import type { RunKeys } from "./keys.ts";
+import { execAll } from "../../robots/redis/pipeline.ts";
+import type { RunKeys } from "../../robots/redis/keys.ts";
 import { LEASE_MS } from "./leases.ts";
 
 export class HostRegistry {

@@ -5,8 +5,8 @@
  */
 import type { Redis } from "ioredis";
 import type { RobotId } from "../../robots/engine/ids.ts";
-import { execAll } from "./pipeline.ts";
-import type { RunKeys } from "./keys.ts";
+import { execAll } from "../../robots/redis/pipeline.ts";
+import type { RunKeys } from "../../robots/redis/keys.ts";
 
 /** How long a lease lasts without renewal, and so how long a dead host's robots are down. */
 export const LEASE_MS = 3000;

@@ -10,7 +10,7 @@ import { noRedis } from "./no_redis.ts";
 import { startPrivateServer } from "./private_server.ts";
 import { probe, type RedisInfo } from "./probe.ts";
 import { cachedRedis, unpackRedis } from "./unpack.ts";
-import { redactRedisUrl } from "../redis/url.ts";
+import { redactRedisUrl } from "../../robots/redis/url.ts";
 
 export interface FindOptions {
   /** The value of `--redis`. Then, or with HEARSAY_REDIS or REDIS_URL, nothing else is tried. */

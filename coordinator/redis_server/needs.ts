@@ -6,11 +6,11 @@
  */
 import type { Redis } from "ioredis";
 
-import { KEY_PERMISSIONS, type RunKeys, runKeys, type RunName } from "../redis/keys.ts";
+import { KEY_PERMISSIONS, type RunKeys, runKeys, type RunName } from "../../robots/redis/keys.ts";
 import { type RedisInfo, visit } from "./probe.ts";
-import { isForbidden, RedisRefusal, refusalOf } from "../redis/refusal.ts";
-import type { RunConfig } from "../redis/run_config.ts";
-import { redactRedisUrl } from "../redis/url.ts";
+import { isForbidden, RedisRefusal, refusalOf } from "../../robots/redis/refusal.ts";
+import type { RunConfig } from "../../robots/redis/run_config.ts";
+import { redactRedisUrl } from "../../robots/redis/url.ts";
 
 export interface Needs {
   readonly run: RunName;

@@ -4,7 +4,7 @@
  * @module
  */
 import { findOnPath } from "../../robots/platform/executable.ts";
-import { REDIS_VERSION_MIN } from "../redis/refusal.ts";
+import { REDIS_VERSION_MIN } from "../../robots/redis/refusal.ts";
 
 /** Package managers and their commands. The first one that is installed counts. */
 const INSTALL: readonly (readonly [string, string])[] = [

@@ -6,9 +6,9 @@
 import { Redis } from "ioredis";
 
 import { UserError } from "../../robots/platform/user_error.ts";
-import { addressOptions } from "../redis/connect.ts";
-import { explainFailure, isForbidden, REDIS_VERSION_MIN } from "../redis/refusal.ts";
-import { redactRedisUrl } from "../redis/url.ts";
+import { addressOptions } from "../../robots/redis/connect.ts";
+import { explainFailure, isForbidden, REDIS_VERSION_MIN } from "../../robots/redis/refusal.ts";
+import { redactRedisUrl } from "../../robots/redis/url.ts";
 
 /** What a Redis reports about itself. Many managed ones do not report everything. */
 export interface RedisInfo {

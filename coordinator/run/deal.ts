@@ -9,7 +9,7 @@ import { encodeUpdate } from "../../robots/secret/codec.ts";
 import { deal } from "../../robots/secret/deal.ts";
 import { splitChunks, splitWords, WORDS_MAX } from "../../robots/secret/split.ts";
 import { robotName } from "../../robots/engine/ids.ts";
-import type { RunConfig } from "../redis/run_config.ts";
+import type { RunConfig } from "../../robots/redis/run_config.ts";
 import type { RunOptions } from "./options.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
 import { VERSION } from "../../robots/platform/version.ts";

@@ -5,8 +5,8 @@
  */
 import type { FaultPlan } from "../../robots/faults/plan.ts";
 import type { LogLevel } from "../../robots/platform/logger.ts";
-import type { RunName } from "../redis/keys.ts";
-import type { RunConfig } from "../redis/run_config.ts";
+import type { RunName } from "../../robots/redis/keys.ts";
+import type { RunConfig } from "../../robots/redis/run_config.ts";
 
 export interface RunOptions extends Omit<RunConfig, "version" | "secret" | "copies"> {
   readonly run: RunName;

@@ -9,8 +9,8 @@ import { dirname, join } from "node:path";
 import { makeFolders } from "../../robots/storage/make_folders.ts";
 import { removeHalfWritten } from "../../robots/storage/write_atomically.ts";
 import type { HearsayEvent } from "../../robots/runtime/events.ts";
-import { isRunName, type RunName } from "../redis/keys.ts";
-import { resultFolder } from "../redis/result_folder.ts";
+import { isRunName, type RunName } from "../../robots/redis/keys.ts";
+import { resultFolder } from "../../robots/redis/result_folder.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
 
 export class RunFolder {

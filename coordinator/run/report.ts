@@ -10,7 +10,7 @@ import { factsOfRun } from "../experiment/run_facts.ts";
 import { EventRecording } from "../observe/event_recording.ts";
 import { shellQuote } from "../observe/printable.ts";
 import type { RunResult } from "../observe/run_result.ts";
-import type { RunConfig } from "../redis/run_config.ts";
+import type { RunConfig } from "../../robots/redis/run_config.ts";
 import type { RunOptions } from "./options.ts";
 import { reportPage } from "../web/report_page.ts";
 

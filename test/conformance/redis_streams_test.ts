@@ -4,9 +4,9 @@
 import { randomBytes } from "node:crypto";
 import type { Redis } from "ioredis";
 
-import { close, connect, whenReady } from "../../coordinator/redis/connect.ts";
-import { runKeys } from "../../coordinator/redis/keys.ts";
-import { RedisStreamsTransport } from "../../robots/transport/redis_streams.ts";
+import { close, connect, whenReady } from "../../robots/redis/connect.ts";
+import { runKeys } from "../../robots/redis/keys.ts";
+import { RedisStreamsTransport } from "../../robots/transport/redis/redis_streams.ts";
 import { freshRun, redisUrl } from "../support/redis.ts";
 import type { Bench } from "./bench.ts";
 import { transportConformance } from "./transport_conformance.ts";

@@ -6,8 +6,8 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 
-import { connect, whenReady } from "../../coordinator/redis/connect.ts";
-import { runKeys } from "../../coordinator/redis/keys.ts";
+import { connect, whenReady } from "../../robots/redis/connect.ts";
+import { runKeys } from "../../robots/redis/keys.ts";
 import { checkNeeds, neededCommands } from "../../coordinator/redis_server/needs.ts";
 import type { PrivateServer } from "../../coordinator/redis_server/private_server.ts";
 import { eventually } from "../support/eventually.ts";

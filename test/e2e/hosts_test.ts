@@ -6,9 +6,9 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 
 import type { RunStatus } from "../../coordinator/cli/status_snapshot.ts";
-import { connect, whenReady } from "../../coordinator/redis/connect.ts";
+import { connect, whenReady } from "../../robots/redis/connect.ts";
 import { sendControl } from "../../coordinator/redis/control.ts";
-import { RunStore } from "../../coordinator/redis/run_store.ts";
+import { RunStore } from "../../robots/redis/run_store.ts";
 import type { RobotId } from "../../robots/engine/ids.ts";
 import type { FaultPlan } from "../../robots/faults/plan.ts";
 import { BOUNDED_MS, eventually } from "../support/eventually.ts";

@@ -3,7 +3,7 @@
  */
 import { expect, test } from "vitest";
 
-import { connect, whenReady } from "../../coordinator/redis/connect.ts";
+import { connect, whenReady } from "../../robots/redis/connect.ts";
 import { BOUNDED_MS, eventually } from "../support/eventually.ts";
 import { freshFolder, hearsay, startHearsay } from "../support/hearsay.ts";
 import { freshRun, startRedis } from "../support/redis.ts";

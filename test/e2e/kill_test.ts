@@ -6,8 +6,8 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 
-import { connect } from "../../coordinator/redis/connect.ts";
-import { RunStore } from "../../coordinator/redis/run_store.ts";
+import { connect } from "../../robots/redis/connect.ts";
+import { RunStore } from "../../robots/redis/run_store.ts";
 import { robotId } from "../../robots/engine/ids.ts";
 import { eventually } from "../support/eventually.ts";
 import {

@@ -7,8 +7,8 @@ import { join } from "node:path";
 import type { Redis } from "ioredis";
 import { expect, test } from "vitest";
 
-import { connect, whenReady } from "../../coordinator/redis/connect.ts";
-import { RunStore } from "../../coordinator/redis/run_store.ts";
+import { connect, whenReady } from "../../robots/redis/connect.ts";
+import { RunStore } from "../../robots/redis/run_store.ts";
 import { hearsay as wire } from "../../proto/gen/hearsay.js";
 import { robotId } from "../../robots/engine/ids.ts";
 import { encodeMessage } from "../../robots/runtime/envelope.ts";

@@ -7,9 +7,9 @@ import { readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 
-import { connect, whenReady } from "../../coordinator/redis/connect.ts";
-import type { RunName } from "../../coordinator/redis/keys.ts";
-import { RunStore } from "../../coordinator/redis/run_store.ts";
+import { connect, whenReady } from "../../robots/redis/connect.ts";
+import type { RunName } from "../../robots/redis/keys.ts";
+import { RunStore } from "../../robots/redis/run_store.ts";
 import { robotId } from "../../robots/engine/ids.ts";
 import { type Rule, RULE_KINDS } from "../../robots/faults/plan.ts";
 import type { HearsayEvent } from "../../robots/runtime/events.ts";

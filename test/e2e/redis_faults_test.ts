@@ -3,10 +3,10 @@
  */
 import { expect, test } from "vitest";
 
-import { connect } from "../../coordinator/redis/connect.ts";
+import { connect } from "../../robots/redis/connect.ts";
 import type { PrivateServer } from "../../coordinator/redis_server/private_server.ts";
-import { EventReader } from "../../coordinator/redis/event_stream.ts";
-import { runKeys, type RunName } from "../../coordinator/redis/keys.ts";
+import { EventReader } from "../../robots/redis/event_stream.ts";
+import { runKeys, type RunName } from "../../robots/redis/keys.ts";
 import { BOUNDED_MS, eventually } from "../support/eventually.ts";
 import { freshFolder, resultOf, type Running, startHearsay } from "../support/hearsay.ts";
 import { freshRun, startRedis } from "../support/redis.ts";

@@ -7,8 +7,8 @@ import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 
-import { connect, whenReady } from "../../coordinator/redis/connect.ts";
-import { runKeys } from "../../coordinator/redis/keys.ts";
+import { connect, whenReady } from "../../robots/redis/connect.ts";
+import { runKeys } from "../../robots/redis/keys.ts";
 import { freshRun, redisUrl } from "../support/redis.ts";
 import { BOUNDED_MS, eventually } from "../support/eventually.ts";
 import { freshFolder, hearsay, onSharedRedis, resultOf, startHearsay } from "../support/hearsay.ts";

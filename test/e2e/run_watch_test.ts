@@ -4,8 +4,8 @@
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 
-import { close, connect, whenReady } from "../../coordinator/redis/connect.ts";
-import { RunStore } from "../../coordinator/redis/run_store.ts";
+import { close, connect, whenReady } from "../../robots/redis/connect.ts";
+import { RunStore } from "../../robots/redis/run_store.ts";
 import { openWatched, startChromium } from "../../docs/chromium.ts";
 import { eventually } from "../support/eventually.ts";
 import { freshFolder, onSharedRedis } from "../support/hearsay.ts";

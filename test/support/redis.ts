@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { inject, onTestFinished } from "vitest";
 
 import { redisOnPath, type RedisBinary } from "../../coordinator/redis_server/binary.ts";
-import { isRunName, type RunName } from "../../coordinator/redis/keys.ts";
+import { isRunName, type RunName } from "../../robots/redis/keys.ts";
 import {
   type PrivateServer,
   type PrivateServerOptions,

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { RunConfig } from "../../coordinator/redis/run_config.ts";
+import type { RunConfig } from "../../robots/redis/run_config.ts";
 
 export const RUN_CONFIG: RunConfig = {
   version: "0.1.0",

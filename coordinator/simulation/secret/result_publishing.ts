@@ -1,6 +1,6 @@
 /**
  * How robots of a world win: the winner channel and the file, in virtual time. What a robot does next
- * is decided by the same steps as in a real run (coordinator/policy/winner_protocol.ts).
+ * is decided by the same steps as in a real run (robots/secret/winner_protocol.ts).
  *
  * @module
  */
@@ -9,7 +9,7 @@ import {
   type ClaimOutcome,
   refusedClaim,
   PublishingSteps,
-} from "../../policy/winner_protocol.ts";
+} from "../../../robots/secret/winner_protocol.ts";
 import { equalBytes } from "../../../robots/crdt/bytes.ts";
 import { ANSWERED, type ClaimFate } from "../../../robots/faults/store_faults.ts";
 import { EVENT } from "../events.ts";
@@ -22,10 +22,10 @@ import type { WorldFaults } from "../world_faults.ts";
 const HOP_US = 500;
 const WRITE_US = 5_000;
 
-/** Pause before a step is tried again, as in coordinator/robot_process/publish_result.ts. */
+/** Pause before a step is tried again, as in robots/process/publish_result.ts. */
 const RETRY_US = 200_000;
 
-/** How soon a robot sees that the store has lost its memory, as in coordinator/robot_process/robot_instance.ts. */
+/** How soon a robot sees that the store has lost its memory, as in robots/process/robot_instance.ts. */
 const PULSE_US = 250_000;
 
 /** Tries of one life have numbers of their own: one life never comes to so many. */

@@ -4,7 +4,7 @@
  * @module
  */
 import { ByteReader, ByteWriter } from "../../crdt/bytes.ts";
-import { BATCH_BYTES_MAX, BATCH_MESSAGES_MAX } from "../outbox.ts";
+import { BATCH_BYTES_MAX, BATCH_MESSAGES_MAX } from "../redis/outbox.ts";
 
 /** Pages of other sites cannot send it without asking first, so no browser gossips by mistake. */
 export const CONTENT_TYPE = "application/vnd.hearsay.datagrams";

@@ -12,7 +12,7 @@ import { monotonicNowMs } from "../../platform/clock.ts";
 import { sleep } from "../../platform/deadline.ts";
 import type { DatagramMedium } from "../datagrams/datagram_transport.ts";
 import { Routes } from "../datagrams/routes.ts";
-import { Outbox, type OutboxBatch } from "../outbox.ts";
+import { Outbox, type OutboxBatch } from "../redis/outbox.ts";
 import type { TransportHandlers } from "../transport.ts";
 import { ADDRESS_HEADER, CONTENT_TYPE, pack, readBody, unpack } from "./body.ts";
 

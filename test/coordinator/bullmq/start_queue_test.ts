@@ -4,7 +4,7 @@
  * @module
  */
 import { expect, onTestFinished, test, vi } from "vitest";
-import { runKeys } from "../../../coordinator/redis/keys.ts";
+import { runKeys } from "../../../robots/redis/keys.ts";
 import {
   EnsureQueue,
   EnsureWorker,

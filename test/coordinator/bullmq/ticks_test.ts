@@ -4,8 +4,8 @@
  * @module
  */
 import { expect, onTestFinished, test, vi } from "vitest";
-import { close, connect, whenReady } from "../../../coordinator/redis/connect.ts";
-import { runKeys } from "../../../coordinator/redis/keys.ts";
+import { close, connect, whenReady } from "../../../robots/redis/connect.ts";
+import { runKeys } from "../../../robots/redis/keys.ts";
 import { Ticks } from "../../../coordinator/bullmq/ticks.ts";
 import { makeLogger } from "../../../robots/platform/logger.ts";
 import { BOUNDED_MS, eventually } from "../../support/eventually.ts";

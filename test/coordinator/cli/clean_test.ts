@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 
-import { runKeys, type RunName } from "../../../coordinator/redis/keys.ts";
-import type { RunStore } from "../../../coordinator/redis/run_store.ts";
+import { runKeys, type RunName } from "../../../robots/redis/keys.ts";
+import type { RunStore } from "../../../robots/redis/run_store.ts";
 import { eventually } from "../../support/eventually.ts";
 import { freshRun } from "../../support/redis.ts";
 import { command, looks, makeRun, openStore, output, r1 } from "./fixture.ts";

@@ -6,11 +6,11 @@
 import { onTestFinished, vi } from "vitest";
 
 import { main } from "../../../coordinator/cli/main.ts";
-import { close, connect, whenReady } from "../../../coordinator/redis/connect.ts";
-import type { RunName } from "../../../coordinator/redis/keys.ts";
+import { close, connect, whenReady } from "../../../robots/redis/connect.ts";
+import type { RunName } from "../../../robots/redis/keys.ts";
 import { Leases } from "../../../coordinator/redis/leases.ts";
-import { RunStore } from "../../../coordinator/redis/run_store.ts";
-import type { RunConfig } from "../../../coordinator/redis/run_config.ts";
+import { RunStore } from "../../../robots/redis/run_store.ts";
+import type { RunConfig } from "../../../robots/redis/run_config.ts";
 import { sha256 } from "../../../robots/storage/write_atomically.ts";
 import { hearsay as proto } from "../../../proto/gen/hearsay.js";
 import { messageId, type RobotId, robotId } from "../../../robots/engine/ids.ts";

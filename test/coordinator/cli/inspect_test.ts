@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 
-import { appendEvents, quarantine } from "../../../coordinator/redis/event_stream.ts";
+import { appendEvents, quarantine } from "../../../robots/redis/event_stream.ts";
 import type { RobotId } from "../../../robots/engine/ids.ts";
 import { eventually } from "../../support/eventually.ts";
 import { freshFolder, startHearsay } from "../../support/hearsay.ts";

@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 
 import { ControlReader } from "../../../coordinator/redis/control.ts";
-import type { RosterEntry } from "../../../coordinator/redis/run_config.ts";
+import type { RosterEntry } from "../../../robots/redis/run_config.ts";
 import { eventually } from "../../support/eventually.ts";
 import { command, looks, type HandmadeRun, makeRun, r1, r2 } from "./fixture.ts";
 

@@ -7,9 +7,9 @@ import { readFile } from "node:fs/promises";
 import { expect, test } from "vitest";
 
 import { sendControl } from "../../../coordinator/redis/control.ts";
-import { eventOf } from "../../../coordinator/redis/event_stream.ts";
+import { eventOf } from "../../../robots/redis/event_stream.ts";
 import { robotId } from "../../../robots/engine/ids.ts";
-import { StreamEntry } from "../../../robots/transport/stream_entry.ts";
+import { StreamEntry } from "../../../robots/transport/redis/stream_entry.ts";
 import { eventually } from "../../support/eventually.ts";
 import { freshFolder, startHearsay } from "../../support/hearsay.ts";
 import { redisUrl } from "../../support/redis.ts";

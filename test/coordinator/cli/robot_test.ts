@@ -7,11 +7,11 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 
-import { everyEntry } from "../../../coordinator/redis/scan_stream.ts";
+import { everyEntry } from "../../../robots/redis/scan_stream.ts";
 import { RENEW_MS } from "../../../coordinator/redis/leases.ts";
-import { entryTimeMs } from "../../../coordinator/redis/redis_clock.ts";
-import type { RunStore } from "../../../coordinator/redis/run_store.ts";
-import type { RosterEntry } from "../../../coordinator/redis/run_config.ts";
+import { entryTimeMs } from "../../../robots/redis/redis_clock.ts";
+import type { RunStore } from "../../../robots/redis/run_store.ts";
+import type { RosterEntry } from "../../../robots/redis/run_config.ts";
 import type { RobotId } from "../../../robots/engine/ids.ts";
 import { decodeEvent, type HearsayEvent } from "../../../robots/runtime/events.ts";
 import { eventually } from "../../support/eventually.ts";

@@ -3,8 +3,8 @@ import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 
 import type { RunStatus } from "../../../coordinator/cli/status_snapshot.ts";
-import { appendEvents, quarantine } from "../../../coordinator/redis/event_stream.ts";
-import { claimWinner } from "../../../coordinator/redis/winner_key.ts";
+import { appendEvents, quarantine } from "../../../robots/redis/event_stream.ts";
+import { claimWinner } from "../../../robots/redis/winner_key.ts";
 import type { HearsayEvent } from "../../../robots/runtime/events.ts";
 import { freshFolder, hearsay } from "../../support/hearsay.ts";
 import {

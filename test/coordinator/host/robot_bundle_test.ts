@@ -17,15 +17,15 @@ let root: string;
 
 beforeEach(async () => {
   root = await mkdtemp(join(tmpdir(), "hearsay-bundle-"));
-  for (const folder of ["coordinator/robot_process", "robots", "proto/gen"]) {
+  for (const folder of ["robots", "proto/gen"]) {
     await mkdir(join(root, folder), { recursive: true });
   }
   await source("robots/word.ts", `export const word: string = "first";`);
   await source("proto/gen/wire.js", `export const wire = "wire";`);
   await source(
-    "coordinator/robot_process/main.ts",
-    `import { word } from "../../robots/word.ts";
-     import { wire } from "../../proto/gen/wire.js";
+    "robots/main.ts",
+    `import { word } from "./word.ts";
+     import { wire } from "../proto/gen/wire.js";
      export const said: string = word + " " + wire;`,
   );
 });
@@ -117,7 +117,7 @@ describe("there is no bundle, and the next attempt may have one,", () => {
 describe("this project", () => {
   test("has robots that can be bundled, and starts them from the bundle once it is there", async () => {
     // The copy has its own `.cache`, whatever other tests do to that of the project.
-    for (const folder of ["coordinator", "robots", "proto/gen"]) {
+    for (const folder of ["robots", "proto/gen"]) {
       await rm(join(root, folder), { recursive: true });
       await symlink(join(ROOT, folder), join(root, folder));
     }

@@ -6,7 +6,7 @@
 import { expect, onTestFinished, test } from "vitest";
 import { FaultNemesis } from "../../../coordinator/nemesis/planned_faults.ts";
 import { type ControlCommand, ControlReader } from "../../../coordinator/redis/control.ts";
-import { claimWinner } from "../../../coordinator/redis/winner_key.ts";
+import { claimWinner } from "../../../robots/redis/winner_key.ts";
 import { type RobotId, robotId } from "../../../robots/engine/ids.ts";
 import { makeLogger } from "../../../robots/platform/logger.ts";
 import { describeRule } from "../../../robots/faults/describe.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import { RunTally } from "../../../coordinator/observe/run_tally.ts";
-import { isRunName } from "../../../coordinator/redis/keys.ts";
+import { isRunName } from "../../../robots/redis/keys.ts";
 import type { RunView } from "../../../coordinator/observe/run_view.ts";
 import { robotId } from "../../../robots/engine/ids.ts";
 import type { HearsayEvent } from "../../../robots/runtime/events.ts";

@@ -5,9 +5,9 @@
  */
 import type { Redis } from "ioredis";
 import { expect, onTestFinished, test } from "vitest";
-import { close, connect, whenReady } from "../../../coordinator/redis/connect.ts";
+import { close, connect, whenReady } from "../../../robots/redis/connect.ts";
 import { ControlReader, sendControl } from "../../../coordinator/redis/control.ts";
-import { runKeys } from "../../../coordinator/redis/keys.ts";
+import { runKeys } from "../../../robots/redis/keys.ts";
 import { robotId } from "../../../robots/engine/ids.ts";
 import { DELAY_MS_MAX } from "../../../robots/faults/plan.ts";
 import { freshRun, redisUrl } from "../../support/redis.ts";

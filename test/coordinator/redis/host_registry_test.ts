@@ -5,9 +5,9 @@
  */
 import type { Redis } from "ioredis";
 import { expect, onTestFinished, test } from "vitest";
-import { close, connect, whenReady } from "../../../coordinator/redis/connect.ts";
+import { close, connect, whenReady } from "../../../robots/redis/connect.ts";
 import { HostRegistry } from "../../../coordinator/redis/host_registry.ts";
-import { runKeys } from "../../../coordinator/redis/keys.ts";
+import { runKeys } from "../../../robots/redis/keys.ts";
 import { LEASE_MS } from "../../../coordinator/redis/leases.ts";
 import { freshRun, redisUrl } from "../../support/redis.ts";
 import { BOUNDED_MS } from "../../support/eventually.ts";

@@ -5,8 +5,8 @@
  */
 import type { Redis } from "ioredis";
 import { expect, onTestFinished, test } from "vitest";
-import { close, connect, whenReady } from "../../../coordinator/redis/connect.ts";
-import { runKeys } from "../../../coordinator/redis/keys.ts";
+import { close, connect, whenReady } from "../../../robots/redis/connect.ts";
+import { runKeys } from "../../../robots/redis/keys.ts";
 import { LEASE_MS, Leases, RENEW_MS } from "../../../coordinator/redis/leases.ts";
 import { robotId } from "../../../robots/engine/ids.ts";
 import { BOUNDED_MS, eventually } from "../../support/eventually.ts";

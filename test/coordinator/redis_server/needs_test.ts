@@ -5,10 +5,10 @@
 import { connect as connectTcp } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
 
-import { connect, whenReady } from "../../../coordinator/redis/connect.ts";
-import { KEY_PERMISSIONS } from "../../../coordinator/redis/keys.ts";
+import { connect, whenReady } from "../../../robots/redis/connect.ts";
+import { KEY_PERMISSIONS } from "../../../robots/redis/keys.ts";
 import { checkNeeds } from "../../../coordinator/redis_server/needs.ts";
-import { RedisRefusal } from "../../../coordinator/redis/refusal.ts";
+import { RedisRefusal } from "../../../robots/redis/refusal.ts";
 import { eventually } from "../../support/eventually.ts";
 import { freshRun, redisUrl, startRedis } from "../../support/redis.ts";
 

@@ -10,7 +10,7 @@ import type { Redis } from "ioredis";
 import { describe, expect, it, onTestFinished } from "vitest";
 
 import { environmentOf } from "../../../coordinator/redis_server/binary.ts";
-import { connect, whenReady } from "../../../coordinator/redis/connect.ts";
+import { connect, whenReady } from "../../../robots/redis/connect.ts";
 import { startPrivateServer } from "../../../coordinator/redis_server/private_server.ts";
 import { UserError } from "../../../robots/platform/user_error.ts";
 import { BOUNDED_MS, eventually } from "../../support/eventually.ts";

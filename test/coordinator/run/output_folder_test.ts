@@ -6,8 +6,8 @@
 import { mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import type { RunName } from "../../../coordinator/redis/keys.ts";
-import { resultFolder } from "../../../coordinator/redis/result_folder.ts";
+import type { RunName } from "../../../robots/redis/keys.ts";
+import { resultFolder } from "../../../robots/redis/result_folder.ts";
 import { checkOutput, recordedRun, RunFolder } from "../../../coordinator/run/output_folder.ts";
 import { UserError } from "../../../robots/platform/user_error.ts";
 import { freshFolder } from "../../support/hearsay.ts";

@@ -33,7 +33,7 @@ export const RUN_MUTANTS: readonly Mutant[] = [
       why: "off by one: a robot that does not exist gets words",
     },
   ]),
-  ...inFile("coordinator/policy/winner_protocol.ts", [
+  ...inFile("robots/secret/winner_protocol.ts", [
     {
       name: "claim-loser-resumes",
       find: 'if (held?.claimant !== claim.claimant) return "lost";',

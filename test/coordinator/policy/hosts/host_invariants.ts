@@ -4,7 +4,7 @@
  * @module
  */
 import { ABANDONED_MS } from "../../../../coordinator/policy/hosted_robots.ts";
-import { COMMAND_TIMEOUT_MS } from "../../../../coordinator/redis/connect.ts";
+import { COMMAND_TIMEOUT_MS } from "../../../../robots/redis/connect.ts";
 import { LEASE_MS } from "../../../../coordinator/redis/leases.ts";
 import type { Invariant, Occasion } from "../../../../coordinator/simulation/system/system.ts";
 import type { RobotId } from "../../../../robots/engine/ids.ts";

@@ -6,7 +6,7 @@
 import { fairShares } from "../../../../coordinator/policy/fair_share.ts";
 import { HostedRobots, type RobotProcess } from "../../../../coordinator/policy/hosted_robots.ts";
 import { LivingHosts } from "../../../../coordinator/policy/living_hosts.ts";
-import { COMMAND_TIMEOUT_MS } from "../../../../coordinator/redis/connect.ts";
+import { COMMAND_TIMEOUT_MS } from "../../../../robots/redis/connect.ts";
 import { LEASE_MS, RENEW_MS } from "../../../../coordinator/redis/leases.ts";
 import type {
   SystemNode,

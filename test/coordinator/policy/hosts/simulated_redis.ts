@@ -1,5 +1,5 @@
 /**
- * What hosts find in Redis, as the scripts of coordinator/redis and BullMQ keep it: leases that expire,
+ * What hosts find in Redis, as the scripts of robots/redis and BullMQ keep it: leases that expire,
  * hosts that announce themselves, robots that were given up, and start requests. In memory: a restart
  * loses it all.
  *
