@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { table } from "../coordinator/cli/table.ts";
+import { table } from "../coordinator/ui/terminal/table.ts";
 import { isReached, type Row } from "./benchmark.ts";
 
 export function report(name: string, rows: readonly Row[]): string {

@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { ChatNode } from "../coordinator/chat/chat_node.ts";
 import { serveChat } from "../coordinator/chat/chat_page.ts";
 import { overUdp } from "../coordinator/chat/transports.ts";
-import { LiveFeed } from "../coordinator/watch/live_feed.ts";
+import { LiveFeed } from "../coordinator/ui/web/live_feed.ts";
 import { LiveRun } from "../coordinator/watch/live_run.ts";
 import { serveRun } from "../coordinator/watch/live_page.ts";
 import { Moderator } from "../robots/chat/moderation/moderator.ts";

@@ -8,9 +8,9 @@ import { type ChatEvent, shownMsOf } from "../../robots/chat/event.ts";
 import type { ChatView, Presence, Row } from "../../robots/chat/view.ts";
 import { nodeOf } from "../../robots/crdt/lives.ts";
 import { counted } from "../../robots/engine/format.ts";
-import type { Glyphs } from "../observe/glyphs.ts";
-import { clipLine, justify, span, type TerminalLine, type TextStyle } from "../observe/line.ts";
-import { headOf, padText, plainText } from "../observe/text.ts";
+import type { Glyphs } from "../ui/terminal/glyphs.ts";
+import { clipLine, justify, span, type TerminalLine, type TextStyle } from "../ui/terminal/line.ts";
+import { headOf, padText, plainText } from "../ui/terminal/text.ts";
 
 export interface ScreenOptions {
   readonly columns: number;

@@ -6,8 +6,8 @@
  */
 import { createInterface, type Interface } from "node:readline";
 import { Writable } from "node:stream";
-import { renderLine, type TerminalLine } from "../observe/line.ts";
-import { headOf, plainText, textWidth } from "../observe/text.ts";
+import { renderLine, type TerminalLine } from "../ui/terminal/line.ts";
+import { headOf, plainText, textWidth } from "../ui/terminal/text.ts";
 
 const ESC = "\u001b[";
 const ENTER = `${ESC}?1049h`;

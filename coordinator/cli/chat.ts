@@ -9,7 +9,7 @@ import { UserError } from "../../robots/platform/user_error.ts";
 import { Answers } from "../chat/answers.ts";
 import { screenOf } from "../chat/screen.ts";
 import { ChatTerminal } from "../chat/terminal.ts";
-import { canRedraw, glyphsOf, hasColour } from "../observe/terminal.ts";
+import { canRedraw, glyphsOf, hasColour } from "../ui/terminal/terminal.ts";
 import { type BotFlags, runBots } from "./chat_bots.ts";
 import { chatLogCommand } from "./chat_log.ts";
 import { ChatShell } from "./chat_shell.ts";

@@ -9,7 +9,7 @@ import type { ChatEvent } from "../../robots/chat/event.ts";
 import { labelsOf, participants } from "../../robots/chat/participants.ts";
 import { searchFor } from "../../robots/chat/search.ts";
 import { nodeOf } from "../../robots/crdt/lives.ts";
-import { printable } from "../observe/printable.ts";
+import { printable } from "../ui/terminal/printable.ts";
 import { endOnClosedPipe } from "./signals.ts";
 
 /** Such as 2026-03-01 17:05:09, in the time zone of this machine. */

@@ -9,7 +9,7 @@ import type { NamedProgram } from "../../robots/glomers/programs.ts";
 import { faultsOf } from "../glomers/fault_scenario.ts";
 import type { Challenge } from "../glomers/challenge.ts";
 import { seedResult, type SeedResult, type ChallengeResult } from "../glomers/challenge_result.ts";
-import type { ProgressView } from "../observe/progress.ts";
+import type { ProgressView } from "../ui/terminal/progress.ts";
 import { RECOVERY_MS } from "../workbench/run/conduct.ts";
 import { testInVirtualTime } from "../workbench/run/run_test.ts";
 import type { TestPlan } from "../workbench/plan.ts";

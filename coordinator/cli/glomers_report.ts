@@ -14,7 +14,7 @@ import type { Challenge } from "../glomers/challenge.ts";
 import { counted, percent } from "../../robots/engine/format.ts";
 import { clipped, figure, msOf } from "../workbench/words.ts";
 import type { RowRequest } from "./glomers_plan.ts";
-import { type Cell, type Column, styled, type TableStyle, table } from "./table.ts";
+import { type Cell, type Column, styled, type TableStyle, table } from "../ui/terminal/table.ts";
 
 export interface GlomersFlags extends RowRequest {
   readonly virtual?: boolean;

@@ -4,7 +4,7 @@
  * @module
  */
 import { counted } from "../../robots/engine/format.ts";
-import { hexdump, printable, ranges, showValue } from "../observe/printable.ts";
+import { hexdump, printable, ranges, showValue } from "../ui/terminal/printable.ts";
 import type { PlainEvent, PlainMessage, StreamRecord } from "./inspect_records.ts";
 
 const WORDS_MAX = 12;

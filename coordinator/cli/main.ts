@@ -8,7 +8,7 @@ import { Command, CommanderError } from "commander";
 import { refusalOf } from "../../robots/redis/refusal.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
 import { VERSION } from "../../robots/platform/version.ts";
-import { printable } from "../observe/printable.ts";
+import { printable } from "../ui/terminal/printable.ts";
 
 /** Each is loaded when it is called, and all of them for `--help`. */
 const COMMANDS: Readonly<Record<string, () => Promise<Command>>> = {

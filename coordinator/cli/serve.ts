@@ -4,7 +4,7 @@
  * @module
  */
 import { Command, InvalidArgumentError, Option } from "commander";
-import type { PageServer } from "../web/http_server.ts";
+import type { PageServer } from "../ui/web/http_server.ts";
 import { serveStore } from "../workbench/page/store_server.ts";
 import { onSignals } from "./signals.ts";
 import { PORT_MAX, wholeNumber } from "./values.ts";

@@ -11,7 +11,7 @@ import { shrink, SHRINK_ATTEMPTS_MAX, type ShrunkScenario } from "../experiment/
 import { answeredLater } from "../experiment/shrinking.ts";
 import { SimThread, type SimThreadOptions, ThreadDied } from "../experiment/sim_thread.ts";
 import { counted } from "../../robots/engine/format.ts";
-import type { ProgressView } from "../observe/progress.ts";
+import type { ProgressView } from "../ui/terminal/progress.ts";
 import type { Scenario } from "../simulation/scenario.ts";
 import { SECRET } from "./sim_request.ts";
 import { systemSeenFrom } from "./sim_system.ts";

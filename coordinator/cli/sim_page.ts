@@ -5,13 +5,13 @@
  */
 import { grouped } from "../../robots/engine/format.ts";
 import { writeReplay } from "../experiment/replay_file.ts";
-import { factsOf } from "../experiment/run_facts.ts";
+import { factsOf } from "../ui/recording/run_facts.ts";
 import { RunRecording } from "../experiment/run_recording.ts";
 import { type Simulate, trial } from "../experiment/trial.ts";
 import type { SimulationOutcome } from "../simulation/outcome.ts";
 import type { Scenario } from "../simulation/scenario.ts";
-import type { RunBlock } from "../web/client/run.ts";
-import { type Report, reportPage } from "../web/report_page.ts";
+import type { RunBlock } from "../ui/web/client/run.ts";
+import { type Report, reportPage } from "../ui/web/report_page.ts";
 import { sizeOf } from "./sim_failure.ts";
 import { violationText } from "./sim_report.ts";
 import { SECRET } from "./sim_request.ts";

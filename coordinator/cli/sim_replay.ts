@@ -19,7 +19,7 @@ import { endOnClosedPipe } from "./signals.ts";
 import { readReplay } from "./read_input.ts";
 import { sizeOf } from "./sim_failure.ts";
 import { systemAt } from "./sim_system.ts";
-import { shellQuote } from "../observe/printable.ts";
+import { shellQuote } from "../ui/terminal/printable.ts";
 import { writeSimulationPage } from "./sim_page.ts";
 import { violationText } from "./sim_report.ts";
 import {

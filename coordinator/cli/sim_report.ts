@@ -16,7 +16,7 @@ import { seconds } from "../observe/footer.ts";
 import { counted, grouped } from "../../robots/engine/format.ts";
 import { type Settled, sizeOf } from "./sim_failure.ts";
 import { SECRET, type Simulation } from "./sim_request.ts";
-import { styled, table } from "./table.ts";
+import { styled, table } from "../ui/terminal/table.ts";
 
 const LABEL_COLUMNS = 12;
 

@@ -8,7 +8,7 @@ import { countSeeds, describeSeeds } from "../experiment/seeds.ts";
 import { scenarioOf } from "../experiment/series.ts";
 import { sweep, type SweepResult } from "../experiment/sweep.ts";
 import { counted } from "../../robots/engine/format.ts";
-import { progressOn, type ProgressView } from "../observe/progress.ts";
+import { progressOn, type ProgressView } from "../ui/terminal/progress.ts";
 import { commandLine } from "./shared_options.ts";
 import { Interruption } from "./signals.ts";
 import { settleFailure, type Settled } from "./sim_failure.ts";

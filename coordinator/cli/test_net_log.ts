@@ -6,7 +6,7 @@
 import { stringifyJson } from "../../robots/engine/json.ts";
 import { NS_PER_S } from "../workbench/clock/clock.ts";
 import type { Envelope, NetworkJournal } from "../workbench/network/envelope.ts";
-import { printable } from "../observe/printable.ts";
+import { printable } from "../ui/terminal/printable.ts";
 
 export function netLogs(flags: {
   readonly logNetSend?: boolean;

@@ -7,8 +7,8 @@ import { ownCommand } from "../../robots/platform/own_command.ts";
 import { stringifyJson } from "../../robots/engine/json.ts";
 import type { NodeProgram } from "../../robots/node/node.ts";
 import { counted } from "../../robots/engine/format.ts";
-import { progressOn, type ProgressView } from "../observe/progress.ts";
-import { hasColour } from "../observe/terminal.ts";
+import { progressOn, type ProgressView } from "../ui/terminal/progress.ts";
+import { hasColour } from "../ui/terminal/terminal.ts";
 import type { Verdict } from "../checkers/history.ts";
 import { lookUpIn, MessageLog } from "../workbench/record/message_log.ts";
 import { commandOf } from "../workbench/page/plan_flags.ts";
@@ -18,7 +18,7 @@ import { testInVirtualTime } from "../workbench/run/run_test.ts";
 import { failureReport } from "../workbench/report/failure_report.ts";
 import type { MessageLookup } from "../workbench/report/failure_lines.ts";
 import { Interruption } from "./signals.ts";
-import { printable, shellQuote } from "../observe/printable.ts";
+import { printable, shellQuote } from "../ui/terminal/printable.ts";
 import { netLogs } from "./test_net_log.ts";
 import {
   keepCase,

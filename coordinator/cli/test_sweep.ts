@@ -8,7 +8,7 @@ import { type Verdict, worst } from "../checkers/history.ts";
 import { messagesPerOperation } from "../workbench/record/net_tally.ts";
 import type { TestOutcome } from "../workbench/record/record.ts";
 import type { Kept } from "./test_one.ts";
-import { table } from "./table.ts";
+import { table } from "../ui/terminal/table.ts";
 
 const FAILED_SHOWN = 10;
 

@@ -22,7 +22,7 @@ import { fileName } from "../workbench/store.ts";
 import { WallClock } from "../workbench/clock/wall_clock.ts";
 import type { NodeProgram } from "../../robots/node/node.ts";
 import { watchForHangs } from "./hang_watch.ts";
-import { printable } from "../observe/printable.ts";
+import { printable } from "../ui/terminal/printable.ts";
 
 export interface TargetRunOptions extends TestOptions {
   /** Receives what nodes write to stderr. */

@@ -7,7 +7,7 @@ import { dirname } from "node:path";
 import { Command, Option } from "commander";
 import { isRunName, type RunName } from "../../robots/redis/keys.ts";
 import { newestRun, recordedRun, type RecordedRun, recordIn } from "../run/output_folder.ts";
-import { LiveFeed } from "../watch/live_feed.ts";
+import { LiveFeed } from "../ui/web/live_feed.ts";
 import { serveRun } from "../watch/live_page.ts";
 import { serveReport } from "../watch/serve_report.ts";
 import { watchMesh } from "../watch/watch_mesh.ts";

@@ -6,7 +6,7 @@
 import { quote } from "../../robots/engine/format.ts";
 import { describeRule } from "../../robots/faults/describe.ts";
 import type { FaultPlan } from "../../robots/faults/plan.ts";
-import { ranges } from "../observe/printable.ts";
+import { ranges } from "../ui/terminal/printable.ts";
 import type { Passed, SimulationStep } from "../simulation/step.ts";
 import { robotName } from "../../robots/engine/ids.ts";
 

@@ -1,16 +1,16 @@
 /**
- * Turns the steps of a simulated run into what the player in coordinator/web reads.
+ * Turns the steps of a simulated run into what the player in coordinator/ui/web reads.
  *
  * @module
  */
 import { robotName } from "../../robots/engine/ids.ts";
 import { isPartitionRule } from "../../robots/faults/plan.ts";
-import { BlockWriter } from "../web/block_writer.ts";
-import type { Fate } from "../web/client/fates.ts";
-import type { Condition } from "../web/client/robots.ts";
-import type { RunBlock } from "../web/client/run.ts";
-import { PAYLOAD } from "../observe/event_recording.ts";
-import { ranges } from "../observe/printable.ts";
+import { BlockWriter } from "../ui/web/block_writer.ts";
+import type { Fate } from "../ui/web/client/fates.ts";
+import type { Condition } from "../ui/web/client/robots.ts";
+import type { RunBlock } from "../ui/web/client/run.ts";
+import { PAYLOAD } from "../ui/recording/event_recording.ts";
+import { ranges } from "../ui/terminal/printable.ts";
 import type { Scenario } from "../simulation/scenario.ts";
 import type { Passed, Refused, SimulationStep } from "../simulation/step.ts";
 

@@ -6,10 +6,10 @@
  */
 import { counted, grouped } from "../../robots/engine/format.ts";
 import type { RunView } from "./run_view.ts";
-import { type Glyphs, sparkline } from "./glyphs.ts";
-import { type TerminalLine, type TextSpan, span, wrapItems } from "./line.ts";
+import { type Glyphs, sparkline } from "../ui/terminal/glyphs.ts";
+import { type TerminalLine, type TextSpan, span, wrapItems } from "../ui/terminal/line.ts";
 import { isComplete, type RobotRow } from "./robot_rows.ts";
-import { plainText } from "./text.ts";
+import { plainText } from "../ui/terminal/text.ts";
 
 const LABEL_COLUMNS = 12;
 

@@ -14,8 +14,8 @@ import {
   type SpreadOptions,
 } from "./footer.ts";
 import { counted, grouped } from "../../robots/engine/format.ts";
-import type { Glyphs } from "./glyphs.ts";
-import { clipLine, justify, type TerminalLine, type TextStyle, span } from "./line.ts";
+import type { Glyphs } from "../ui/terminal/glyphs.ts";
+import { clipLine, justify, type TerminalLine, type TextStyle, span } from "../ui/terminal/line.ts";
 import { robotLines, robotRows } from "./robot_rows.ts";
 
 export interface FrameOptions extends SpreadOptions {

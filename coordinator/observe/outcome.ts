@@ -7,10 +7,10 @@ import { existsSync } from "node:fs";
 import { join, relative } from "node:path";
 import type { RunOutcome } from "./run_view.ts";
 import { counted, grouped } from "../../robots/engine/format.ts";
-import type { Glyphs } from "./glyphs.ts";
-import { type TerminalLine, renderLine, type TextSpan, span } from "./line.ts";
-import { glyphsOf, hasColour } from "./terminal.ts";
-import { plainText } from "./text.ts";
+import type { Glyphs } from "../ui/terminal/glyphs.ts";
+import { type TerminalLine, renderLine, type TextSpan, span } from "../ui/terminal/line.ts";
+import { glyphsOf, hasColour } from "../ui/terminal/terminal.ts";
+import { plainText } from "../ui/terminal/text.ts";
 
 export interface OutcomeOptions {
   readonly json: boolean;

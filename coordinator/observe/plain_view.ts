@@ -6,7 +6,7 @@
 import { monotonicNowMs } from "../../robots/platform/clock.ts";
 import type { HearsayEvent } from "../../robots/runtime/events.ts";
 import type { RunView, RunWatcher } from "./run_view.ts";
-import { plainText } from "./text.ts";
+import { plainText } from "../ui/terminal/text.ts";
 
 const PROGRESS_MS = 1000;
 

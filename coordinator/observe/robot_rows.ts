@@ -5,9 +5,9 @@
  * @module
  */
 import type { RunView } from "./run_view.ts";
-import { bar, type Glyphs } from "./glyphs.ts";
-import { type TerminalLine, type TextSpan, span } from "./line.ts";
-import { clipText, padText, plainText, textWidth } from "./text.ts";
+import { bar, type Glyphs } from "../ui/terminal/glyphs.ts";
+import { type TerminalLine, type TextSpan, span } from "../ui/terminal/line.ts";
+import { clipText, padText, plainText, textWidth } from "../ui/terminal/text.ts";
 
 export interface RobotRow {
   readonly name: string;

@@ -6,15 +6,15 @@
  */
 import { monotonicNowMs } from "../../robots/platform/clock.ts";
 import type { RunView, RunWatcher } from "./run_view.ts";
-import { Cursor, type Signals } from "./cursor.ts";
+import { Cursor, type Signals } from "../ui/terminal/cursor.ts";
 import { knowledge } from "./footer.ts";
 import { frame } from "./frame.ts";
-import type { Glyphs } from "./glyphs.ts";
-import { renderLine } from "./line.ts";
-import { Painter } from "./painter.ts";
+import type { Glyphs } from "../ui/terminal/glyphs.ts";
+import { renderLine } from "../ui/terminal/line.ts";
+import { Painter } from "../ui/terminal/painter.ts";
 import { robotRows } from "./robot_rows.ts";
-import type { Terminal } from "./terminal.ts";
-import { plainText } from "./text.ts";
+import type { Terminal } from "../ui/terminal/terminal.ts";
+import { plainText } from "../ui/terminal/text.ts";
 import { Trail } from "./trail.ts";
 
 /** Ten pictures a second look alive and cost a terminal little. */

@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { type Browser, find } from "../web/client/dom.ts";
-import { showSlider } from "../web/client/orders.ts";
+import { type Browser, find } from "../ui/web/client/dom.ts";
+import { showSlider } from "../ui/web/client/orders.ts";
 import type { Settings } from "./settings.ts";
 
 /** A slider over all sizes would have no room for the small ones. */

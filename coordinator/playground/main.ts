@@ -5,11 +5,11 @@
  */
 import { grouped } from "../../robots/engine/format.ts";
 import { robotName } from "../../robots/engine/ids.ts";
-import { find } from "../web/client/dom.ts";
-import { nameButtons } from "../web/client/orders.ts";
-import { type MessageView, showMessages } from "../web/client/message_view.ts";
-import { type Picture, Player } from "../web/client/player.ts";
-import { Run } from "../web/client/run.ts";
+import { find } from "../ui/web/client/dom.ts";
+import { nameButtons } from "../ui/web/client/orders.ts";
+import { type MessageView, showMessages } from "../ui/web/client/message_view.ts";
+import { type Picture, Player } from "../ui/web/client/player.ts";
+import { Run } from "../ui/web/client/run.ts";
 import { listenToControls, showControls } from "./controls.ts";
 import { FREE_PLAY, LESSON } from "./lesson.ts";
 import {

@@ -9,9 +9,9 @@ import type { Exchange } from "../../robots/engine/robot.ts";
 import { networkRules } from "../../robots/faults/network_rules.ts";
 import type { Rule } from "../../robots/faults/plan.ts";
 import type { StrategyName } from "../../robots/reconcile/strategy.ts";
-import { expectedPeriods } from "../experiment/expected_course.ts";
-import { expectationOf } from "../experiment/run_facts.ts";
-import { shellQuote } from "../observe/printable.ts";
+import { expectedPeriods } from "../ui/recording/expected_course.ts";
+import { expectationOf } from "../ui/recording/run_facts.ts";
+import { shellQuote } from "../ui/terminal/printable.ts";
 import { DEFAULT_SCENARIO, type Scenario } from "../simulation/scenario.ts";
 import { roundsAllowed } from "../simulation/swarm.ts";
 

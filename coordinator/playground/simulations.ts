@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type Browser, find } from "../web/client/dom.ts";
+import { type Browser, find } from "../ui/web/client/dom.ts";
 import type { Scenario } from "../simulation/scenario.ts";
 import type { SimulatedRun } from "./simulator.ts";
 

@@ -3,12 +3,12 @@
  *
  * @module
  */
-import { factsOf } from "../experiment/run_facts.ts";
+import { factsOf } from "../ui/recording/run_facts.ts";
 import { RunRecording } from "../experiment/run_recording.ts";
 import type { SimulationOutcome } from "../simulation/outcome.ts";
 import type { Scenario } from "../simulation/scenario.ts";
 import { simulate } from "../simulation/simulate.ts";
-import type { RunBlock, RunFacts } from "../web/client/run.ts";
+import type { RunBlock, RunFacts } from "../ui/web/client/run.ts";
 
 export interface SimulatedRun {
   readonly facts: RunFacts;

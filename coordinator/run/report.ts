@@ -6,13 +6,13 @@
 import { counted, grouped } from "../../robots/engine/format.ts";
 import { familyOf } from "../../robots/faults/plan.ts";
 import type { HearsayEvent } from "../../robots/runtime/events.ts";
-import { factsOfRun } from "../experiment/run_facts.ts";
-import { EventRecording } from "../observe/event_recording.ts";
-import { shellQuote } from "../observe/printable.ts";
+import { factsOfRun } from "../ui/recording/run_facts.ts";
+import { EventRecording } from "../ui/recording/event_recording.ts";
+import { shellQuote } from "../ui/terminal/printable.ts";
 import type { RunResult } from "../observe/run_result.ts";
 import type { RunConfig } from "../../robots/redis/run_config.ts";
 import type { RunOptions } from "./options.ts";
-import { reportPage } from "../web/report_page.ts";
+import { reportPage } from "../ui/web/report_page.ts";
 
 /** Where somebody puts the secret to try again. */
 const UNWRITTEN = "secret.txt";

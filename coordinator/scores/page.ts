@@ -6,9 +6,9 @@
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import type { ScoreRule } from "../../robots/scores/shared_scores.ts";
-import { html } from "../web/html.ts";
-import { inlineModules } from "../web/inline_modules.ts";
-import { renderedPage } from "../web/page.ts";
+import { html } from "../ui/web/html.ts";
+import { inlineModules } from "../ui/web/inline_modules.ts";
+import { renderedPage } from "../ui/web/page.ts";
 
 /** What becomes of a score that is sent in. */
 const FORMS: Readonly<Record<ScoreRule, { readonly title: string; readonly score: string }>> = {

@@ -4,13 +4,13 @@
  * @module
  */
 import { fileURLToPath } from "node:url";
-import { html } from "../web/html.ts";
-import type { PageServer } from "../web/http_server.ts";
-import { inlineModules } from "../web/inline_modules.ts";
-import { renderedPage } from "../web/page.ts";
-import { controlElements, MESSAGES, playerElements } from "../web/player_markup.ts";
+import { html } from "../ui/web/html.ts";
+import type { PageServer } from "../ui/web/http_server.ts";
+import { inlineModules } from "../ui/web/inline_modules.ts";
+import { renderedPage } from "../ui/web/page.ts";
+import { controlElements, MESSAGES, playerElements } from "../ui/web/player_markup.ts";
 import type { LiveRun } from "./live_run.ts";
-import { type LiveServerOptions, serveLive } from "./live_server.ts";
+import { type LiveServerOptions, serveLive } from "../ui/web/live_server.ts";
 import { metricsText } from "./metrics.ts";
 
 export interface LivePageOptions extends Omit<LiveServerOptions, "page" | "metrics"> {
@@ -30,7 +30,7 @@ function livePage(shows: LivePageOptions["shows"], hasControls: boolean): string
   return renderedPage({
     title: "hearsay: live",
     style: "",
-    script: inlineModules(fileURLToPath(new URL("../web/client/live.ts", import.meta.url))),
+    script: inlineModules(fileURLToPath(new URL("../ui/web/client/live.ts", import.meta.url))),
     main: html`<main class="${hasControls ? "beside" : ""}">
       <p class="hint">
         <strong id="title"></strong> <span id="status" role="status">Connecting…</span>

@@ -7,10 +7,10 @@
 import { networkOf, type NetworkFaults } from "../../robots/faults/network_rules.ts";
 import { monotonicNowMs } from "../../robots/platform/clock.ts";
 import type { HearsayEvent } from "../../robots/runtime/events.ts";
-import { EventRecording, type EventRecordingOptions } from "../observe/event_recording.ts";
+import { EventRecording, type EventRecordingOptions } from "../ui/recording/event_recording.ts";
 import { RunTally } from "../observe/run_tally.ts";
-import type { RunFacts } from "../web/client/run.ts";
-import type { LiveFeed } from "./live_feed.ts";
+import type { RunFacts } from "../ui/web/client/run.ts";
+import type { LiveFeed } from "../ui/web/live_feed.ts";
 
 /** Robots report five times a second: so late reports still come in their order. */
 const LATE_MS = 500;

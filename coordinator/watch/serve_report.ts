@@ -6,7 +6,7 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { UserError } from "../../robots/platform/user_error.ts";
-import { type PageServer, servePages } from "../web/http_server.ts";
+import { type PageServer, servePages } from "../ui/web/http_server.ts";
 
 /** @throws UserError when the run has left none, or the port is not to be had. */
 export async function serveReport(folder: string, port: number, host: string): Promise<PageServer> {

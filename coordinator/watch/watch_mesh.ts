@@ -5,7 +5,7 @@
  */
 import { MeshObserver } from "../../robots/mesh/mod.ts";
 import { monotonicNowMs } from "../../robots/platform/clock.ts";
-import type { LiveFeed } from "./live_feed.ts";
+import type { LiveFeed } from "../ui/web/live_feed.ts";
 import { LiveRun } from "./live_run.ts";
 
 export interface WatchedMesh {

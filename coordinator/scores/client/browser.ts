@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Browser } from "../../web/client/dom.ts";
+import type { Browser } from "../../ui/web/client/dom.ts";
 
 export interface ScoresBrowser extends Browser {
   readonly document: Browser["document"] & {

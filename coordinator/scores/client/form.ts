@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { find } from "../../web/client/dom.ts";
+import { find } from "../../ui/web/client/dom.ts";
 import { ask, type ScoresBrowser } from "./browser.ts";
 
 const PLAYER_KEY = "player";

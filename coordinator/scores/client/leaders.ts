@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { element, find, type PageElement } from "../../web/client/dom.ts";
+import { element, find, type PageElement } from "../../ui/web/client/dom.ts";
 import { ask, type ScoresBrowser } from "./browser.ts";
 
 interface Player {

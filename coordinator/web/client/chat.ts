@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { element, find, type PageElement } from "./dom.ts";
-import { type LiveBrowser, serverEvents } from "./server_events.ts";
+import { element, find, type PageElement } from "../../ui/web/client/dom.ts";
+import { type LiveBrowser, serverEvents } from "../../ui/web/client/server_events.ts";
 
 /** A chat as its page shows it. */
 export interface ChatPicture {

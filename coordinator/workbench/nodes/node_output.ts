@@ -6,7 +6,7 @@
  */
 import { isNumber, isObject, parseJson, stringifyJson } from "../../../robots/engine/json.ts";
 import type { Message } from "../../../robots/node/message.ts";
-import { printable } from "../../observe/printable.ts";
+import { printable } from "../../ui/terminal/printable.ts";
 
 /** Shown of a line, and of a value in a reason. */
 const TEXT_CHARACTERS_MAX = 200;

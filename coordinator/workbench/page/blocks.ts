@@ -9,9 +9,9 @@ import { stringifyJson } from "../../../robots/engine/json.ts";
 import type { HistoryEvent, Json, Operation } from "../../checkers/history.ts";
 import type { FaultSpan } from "../record/fault_spans.ts";
 import type { MessageEvent } from "../record/record.ts";
-import { pack } from "../../web/report_page.ts";
-import { BlockWriter } from "../../web/block_writer.ts";
-import type { RunBlock } from "../../web/client/run.ts";
+import { pack } from "../../ui/web/report_page.ts";
+import { BlockWriter } from "../../ui/web/block_writer.ts";
+import type { RunBlock } from "../../ui/web/client/run.ts";
 import type { OperationRow } from "./client/operation_row.ts";
 
 /** Operations in a block: some megabytes as text. */

@@ -7,7 +7,7 @@
 import type { Operation } from "../../checkers/history.ts";
 import { drawFaults, faultKeys, faultLanes } from "./fault_lanes.ts";
 import type { FaultSpan } from "../record/fault_spans.ts";
-import { type Html, html, markup } from "../../web/html.ts";
+import { type Html, html, markup } from "../../ui/web/html.ts";
 import {
   LEFT,
   linearScale,

@@ -7,7 +7,7 @@
 import { stringifyJson } from "../../../robots/engine/json.ts";
 import type { RunRecord } from "../record/record.ts";
 import type { Anomaly } from "../workload.ts";
-import { type Html, html } from "../../web/html.ts";
+import { type Html, html } from "../../ui/web/html.ts";
 import { secondsOf } from "../clock/clock.ts";
 
 /** Of the events of one complaint, and of the complaints of one anomaly; all are in results.json. */

@@ -11,12 +11,12 @@ import type { MessageEvent, TestOutcome } from "../record/record.ts";
 import { conditionBlock, messageBlocks, operationBlocks } from "./blocks.ts";
 import { latencyChart, lineChart, LOG_MS, NO_CHART } from "./chart.ts";
 import { type FaultSpan, faultSpans } from "../record/fault_spans.ts";
-import { html, markup, type Html } from "../../web/html.ts";
-import { dataElement, renderedPage } from "../../web/page.ts";
-import { pack, runElements } from "../../web/report_page.ts";
-import { MESSAGES, playerElements, STATUS } from "../../web/player_markup.ts";
-import type { RunFacts } from "../../web/client/run.ts";
-import { inlineModules } from "../../web/inline_modules.ts";
+import { html, markup, type Html } from "../../ui/web/html.ts";
+import { dataElement, renderedPage } from "../../ui/web/page.ts";
+import { pack, runElements } from "../../ui/web/report_page.ts";
+import { MESSAGES, playerElements, STATUS } from "../../ui/web/player_markup.ts";
+import type { RunFacts } from "../../ui/web/client/run.ts";
+import { inlineModules } from "../../ui/web/inline_modules.ts";
 import { commandOf } from "./plan_flags.ts";
 import {
   expectationsTable,

@@ -4,7 +4,7 @@
  * @module
  */
 import { stringifyJson } from "../../../robots/engine/json.ts";
-import { shellQuote } from "../../observe/printable.ts";
+import { shellQuote } from "../../ui/terminal/printable.ts";
 import { DEFAULT_PLAN, type TestPlan } from "../plan.ts";
 
 /** A flag, its value, and the value that goes without saying. */

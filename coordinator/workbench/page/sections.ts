@@ -8,7 +8,7 @@ import type { Json, Operation, Verdict } from "../../checkers/history.ts";
 import type { NetCounts, TestOutcome } from "../record/record.ts";
 import { complaintsList } from "./complaints.ts";
 import type { FaultSpan } from "../record/fault_spans.ts";
-import { type Html, html } from "../../web/html.ts";
+import { type Html, html } from "../../ui/web/html.ts";
 import { secondsOf } from "../clock/clock.ts";
 import { type FStats, SHOWN } from "./series.ts";
 

@@ -7,8 +7,8 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { WORKLOADS } from "../plan.ts";
 import type { RunSummary } from "../store.ts";
-import { type Html, html, markup, styleElement } from "../../web/html.ts";
-import { STYLE as SHARED_STYLE } from "../../web/page.ts";
+import { type Html, html, markup, styleElement } from "../../ui/web/html.ts";
+import { STYLE as SHARED_STYLE } from "../../ui/web/page.ts";
 
 /** Rows that a browser lays out at once; filters find the others. */
 const ROWS_MAX = 1000;

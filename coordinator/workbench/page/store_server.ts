@@ -9,8 +9,8 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { extname, join, sep } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { UserError } from "../../../robots/platform/user_error.ts";
-import { type PageServer, servePages } from "../../web/http_server.ts";
-import { hash } from "../../web/page.ts";
+import { type PageServer, servePages } from "../../ui/web/http_server.ts";
+import { hash } from "../../ui/web/page.ts";
 import { errorPage, folderPage, runsPage, STYLE, VERDICTS, verdictName } from "./store_pages.ts";
 import { listRuns, type RunSummary } from "../store.ts";
 

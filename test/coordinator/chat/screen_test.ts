@@ -4,7 +4,7 @@
 import { expect, it } from "vitest";
 
 import { screenOf } from "../../../coordinator/chat/screen.ts";
-import { ASCII } from "../../../coordinator/observe/glyphs.ts";
+import { ASCII } from "../../../coordinator/ui/terminal/glyphs.ts";
 import { Conversation } from "../../../robots/chat/conversation.ts";
 import type { ChatEvent } from "../../../robots/chat/event.ts";
 import { viewOf } from "../../../robots/chat/view.ts";

@@ -11,7 +11,7 @@ import type { GlomersFlags, SeededFlags } from "../../../coordinator/cli/glomers
 import { Matrix, type Programs } from "../../../coordinator/cli/glomers_matrix.ts";
 import type { Challenge } from "../../../coordinator/glomers/challenge.ts";
 import type { ChallengeResult } from "../../../coordinator/glomers/challenge_result.ts";
-import type { RobotProgress } from "../../../coordinator/observe/progress.ts";
+import type { RobotProgress } from "../../../coordinator/ui/terminal/progress.ts";
 import { named } from "../../../robots/glomers/programs.ts";
 import type { NodeProgram } from "../../../robots/node/node.ts";
 import { eventually } from "../../support/eventually.ts";

@@ -3,12 +3,12 @@
  */
 import { expect, it } from "vitest";
 
-import { factsOf } from "../../../coordinator/experiment/run_facts.ts";
+import { factsOf } from "../../../coordinator/ui/recording/run_facts.ts";
 import { RunRecording } from "../../../coordinator/experiment/run_recording.ts";
 import { DEFAULT_SCENARIO, type Scenario } from "../../../coordinator/simulation/scenario.ts";
 import { simulate } from "../../../coordinator/simulation/simulate.ts";
 import type { SimulationStep } from "../../../coordinator/simulation/step.ts";
-import { Run } from "../../../coordinator/web/client/run.ts";
+import { Run } from "../../../coordinator/ui/web/client/run.ts";
 
 it("counts as the simulator does, whatever goes wrong", () => {
   const scenario: Scenario = {

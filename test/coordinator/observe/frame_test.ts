@@ -3,8 +3,8 @@
  */
 import { describe, expect, test } from "vitest";
 import { frame, type FrameOptions } from "../../../coordinator/observe/frame.ts";
-import { ASCII, UNICODE } from "../../../coordinator/observe/glyphs.ts";
-import { lineWidth } from "../../../coordinator/observe/line.ts";
+import { ASCII, UNICODE } from "../../../coordinator/ui/terminal/glyphs.ts";
+import { lineWidth } from "../../../coordinator/ui/terminal/line.ts";
 import type { RunView } from "../../../coordinator/observe/run_view.ts";
 import { STARTED_AT_MS, viewOf } from "./views.ts";
 

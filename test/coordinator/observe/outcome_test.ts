@@ -3,7 +3,7 @@
  */
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { ASCII, UNICODE } from "../../../coordinator/observe/glyphs.ts";
+import { ASCII, UNICODE } from "../../../coordinator/ui/terminal/glyphs.ts";
 import { outcomeLines } from "../../../coordinator/observe/outcome.ts";
 import type { RunOutcome } from "../../../coordinator/observe/run_view.ts";
 import type { RunResult } from "../../../coordinator/observe/run_result.ts";

@@ -3,7 +3,7 @@
  */
 import { EventEmitter } from "node:events";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { UNICODE } from "../../../coordinator/observe/glyphs.ts";
+import { UNICODE } from "../../../coordinator/ui/terminal/glyphs.ts";
 import { TerminalView } from "../../../coordinator/observe/terminal_view.ts";
 import { Screen } from "../../support/screen.ts";
 import { merged, STARTED_AT_MS, viewOf } from "./views.ts";

@@ -3,10 +3,10 @@
  */
 import { expect, it } from "vitest";
 
-import { LiveFeed } from "../../../coordinator/watch/live_feed.ts";
+import { LiveFeed } from "../../../coordinator/ui/web/live_feed.ts";
 import { LiveRun } from "../../../coordinator/watch/live_run.ts";
 import { serveRun } from "../../../coordinator/watch/live_page.ts";
-import type { PageServer } from "../../../coordinator/web/http_server.ts";
+import type { PageServer } from "../../../coordinator/ui/web/http_server.ts";
 import { openWatched, startChromium } from "../../../docs/chromium.ts";
 import { monotonicNowMs } from "../../../robots/platform/clock.ts";
 import { eventually } from "../../support/eventually.ts";

@@ -3,7 +3,7 @@
  */
 import { expect, it, onTestFinished } from "vitest";
 
-import { LiveFeed } from "../../../coordinator/watch/live_feed.ts";
+import { LiveFeed } from "../../../coordinator/ui/web/live_feed.ts";
 import { watchMesh } from "../../../coordinator/watch/watch_mesh.ts";
 import { Mesh } from "../../../robots/mesh/mod.ts";
 import { eventually } from "../../support/eventually.ts";

@@ -3,13 +3,13 @@
  *
  * @module
  */
-import { type Browser, find } from "../../../web/client/dom.ts";
-import { readMessages, recordedRun, unpack } from "../../../web/client/load.ts";
-import { showMessages } from "../../../web/client/message_view.ts";
-import { Player } from "../../../web/client/player.ts";
-import type { RunFacts } from "../../../web/client/run.ts";
-import { stage } from "../../../web/client/stage.ts";
-import { View } from "../../../web/client/view.ts";
+import { type Browser, find } from "../../../ui/web/client/dom.ts";
+import { readMessages, recordedRun, unpack } from "../../../ui/web/client/load.ts";
+import { showMessages } from "../../../ui/web/client/message_view.ts";
+import { Player } from "../../../ui/web/client/player.ts";
+import type { RunFacts } from "../../../ui/web/client/run.ts";
+import { stage } from "../../../ui/web/client/stage.ts";
+import { View } from "../../../ui/web/client/view.ts";
 import type { OperationRow } from "./operation_row.ts";
 import { type Bar, barAt, describe, drawTimeline, timelineHeight, timelineOf } from "./timeline.ts";
 

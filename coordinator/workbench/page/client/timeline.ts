@@ -3,9 +3,9 @@
  *
  * @module
  */
-import type { RunFacts } from "../../../web/client/run.ts";
+import type { RunFacts } from "../../../ui/web/client/run.ts";
 import type { OperationRow } from "./operation_row.ts";
-import { drawTimes, LEFT, type Sheet, TOP, xOf } from "../../../web/client/stage.ts";
+import { drawTimes, LEFT, type Sheet, TOP, xOf } from "../../../ui/web/client/stage.ts";
 
 const ROW = 16;
 const ROWS_MAX = 1000;

@@ -10,7 +10,7 @@ import type {
   Canvas2d,
   PageElement,
   PageEvent,
-} from "../../../../coordinator/web/client/dom.ts";
+} from "../../../../coordinator/ui/web/client/dom.ts";
 
 export class FakeElement implements PageElement {
   textContent: string | null = "";

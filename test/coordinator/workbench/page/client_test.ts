@@ -4,14 +4,14 @@
  */
 import { describe, expect, test } from "vitest";
 
-import { type MessageBlock, Messages } from "../../../../coordinator/web/client/messages.ts";
-import { pack } from "../../../../coordinator/web/report_page.ts";
+import { type MessageBlock, Messages } from "../../../../coordinator/ui/web/client/messages.ts";
+import { pack } from "../../../../coordinator/ui/web/report_page.ts";
 import type { OperationRow } from "../../../../coordinator/workbench/page/client/operation_row.ts";
-import { unpack } from "../../../../coordinator/web/client/load.ts";
-import { search, stepThrough } from "../../../../coordinator/web/client/finder.ts";
-import { lanesOf } from "../../../../coordinator/web/client/diagram.ts";
+import { unpack } from "../../../../coordinator/ui/web/client/load.ts";
+import { search, stepThrough } from "../../../../coordinator/ui/web/client/finder.ts";
+import { lanesOf } from "../../../../coordinator/ui/web/client/diagram.ts";
 import { timelineOf } from "../../../../coordinator/workbench/page/client/timeline.ts";
-import { View, ticks } from "../../../../coordinator/web/client/view.ts";
+import { View, ticks } from "../../../../coordinator/ui/web/client/view.ts";
 import { messageBlocks, TEXT_MAX } from "../../../../coordinator/workbench/page/blocks.ts";
 import { renderPage } from "../../../../coordinator/workbench/page/page.ts";
 import { start } from "../../../../coordinator/workbench/page/client/main.ts";

@@ -1,0 +1,99 @@
+/**
+ * Goal: what robots report becomes the run that it was, in whatever order reports come.
+ */
+import { describe, expect, it } from "vitest";
+
+import { EventRecording } from "../../../../coordinator/ui/recording/event_recording.ts";
+import { Run } from "../../../../coordinator/ui/web/client/run.ts";
+import { robotId } from "../../../../robots/engine/ids.ts";
+import { describeRule } from "../../../../robots/faults/describe.ts";
+import type { Rule } from "../../../../robots/faults/plan.ts";
+import { EventBuffer, type HearsayEvent } from "../../../../robots/runtime/events.ts";
+
+const FACTS = { endS: 10, nodes: ["r1", "r2"], services: [], faults: [] };
+const [R1, R2] = FACTS.nodes.map(robotId) as [
+  ReturnType<typeof robotId>,
+  ReturnType<typeof robotId>,
+];
+
+const CUT: Rule = { kind: "partition", groups: [["r1"]] };
+const PLANNED: HearsayEvent = {
+  kind: "planned",
+  robot: "",
+  atMs: 900,
+  reason: JSON.stringify({ rules: [CUT] }),
+};
+
+function runOf(events: readonly HearsayEvent[]): Run {
+  const recording = new EventRecording({ startedAtMs: 1000, names: FACTS.nodes });
+  for (const event of events) recording.apply(event);
+  const run = new Run({ ...FACTS, gossip: { words: 4, payload: "words" } });
+  run.add(recording.take());
+  run.messages.end(10);
+  return run;
+}
+
+describe("messages", () => {
+  const sender = new EventBuffer(R1, 1, "host");
+  sender.add("sent", 1100, { messageId: "r1-1-1", peer: R2, payload: true });
+  sender.add("sent", 1200, { messageId: "r1-1-2", peer: R2 });
+  sender.add("lost", 1200, { messageId: "r1-1-2", peer: R2, reason: describeRule(CUT) });
+  const receiver = new EventBuffer(R2, 1, "host");
+  receiver.add("received", 1150, { messageId: "r1-1-1", peer: R1, payload: true });
+  const sent = sender.drain();
+  const received = receiver.drain();
+
+  it("have their times and their fates, whoever reports first", () => {
+    for (const events of [
+      [...sent, ...received],
+      [...received, ...sent],
+    ]) {
+      const { messages } = runOf([PLANNED, ...events]);
+      expect(messages.ways.listed()).toMatchObject([
+        { message: 0, fromS: 0.1, toS: 0.15, fate: "received", isCopy: false },
+        { message: 1, fromS: 0.2, toS: 0.2, fate: "cut" },
+      ]);
+      expect([messages.typeOf(0), messages.typeOf(1)]).toEqual(["words", "summary"]);
+    }
+  });
+
+  it("never arrive before they were sent, though two clocks differ", () => {
+    const early = received.map((event) => ({ ...event, atMs: 1099 }));
+    const { messages } = runOf([...sent, ...early]);
+    expect(messages.ways.at(0)).toMatchObject({ fromS: 0.1, toS: 0.1, fate: "received" });
+  });
+});
+
+function at(atMs: number, kind: HearsayEvent["kind"], known?: number): HearsayEvent {
+  return { kind, robot: "r2", atMs, ...(known !== undefined && { known, total: 4 }) };
+}
+
+describe("robots", () => {
+  it("begin, learn, die and come back knowing less", () => {
+    const { robots } = runOf([
+      at(1100, "started", 1),
+      at(1300, "died"),
+      at(1200, "merged", 4),
+      at(1400, "restarted"),
+      at(1500, "started", 1),
+      at(1600, "converged", 4),
+      at(1700, "quiescent", 4),
+      at(1800, "written"),
+    ]);
+    const seen = [0, 0.1, 0.2, 0.3, 0.4, 0.5, 0.6, 0.7, 0.8].map((atS) => {
+      const { condition, known } = robots.at(1, atS);
+      return `${condition} ${known}`;
+    });
+    expect(seen).toEqual([
+      "absent 0",
+      "up 1",
+      "up 4",
+      "down 0",
+      "down 0",
+      "up 1",
+      "up 4",
+      "done 4",
+      "winner 4",
+    ]);
+  });
+});

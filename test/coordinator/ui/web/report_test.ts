@@ -1,0 +1,92 @@
+/**
+ * Goal: pages about runs work in a real browser, and their numbers are those of the run.
+ */
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+
+import { renderPage } from "../../../../coordinator/workbench/page/page.ts";
+import {
+  type Chromium,
+  openWatched,
+  startChromium,
+  type WatchedPage,
+} from "../../../../docs/chromium.ts";
+import { counted } from "../../../../robots/engine/format.ts";
+import { eventually } from "../../../support/eventually.ts";
+import { freshFolder, hearsay } from "../../../support/hearsay.ts";
+import { event, HISTORY, outcomeOf } from "../../workbench/page/outcome.ts";
+
+let browser: Chromium;
+beforeAll(async () => {
+  browser = await startChromium();
+});
+afterAll(() => browser.close());
+
+async function open(file: string): Promise<WatchedPage> {
+  const watched = await openWatched(browser);
+  await watched.page.goto(pathToFileURL(file).href);
+  return watched;
+}
+
+describe("hearsay sim --report", () => {
+  it("writes a page with the numbers of the run", async () => {
+    const file = join(freshFolder(), "run.html");
+    const args = ["sim", "--robots", "7", "--seed", "5", "--loss", "0.3", "--duplicate", "0.2"];
+    const { stdout } = await hearsay([...args, "--json", "--report", file]);
+    const { traceHash, messages } = JSON.parse(stdout) as { traceHash: string; messages: number };
+    const { page, errors } = await open(file);
+    const text = (await page.textContent("main"))!;
+    expect(text).toContain(`hearsay ${args.join(" ")}`);
+    expect(text).toContain(traceHash);
+    expect(text).toMatch(new RegExp(`messages\\s+${messages}\\b`));
+    await eventually(async () => /7 of 7 know/.test((await page.textContent("#rings"))!));
+    const inView = await page.textContent("#window");
+    expect(inView).toMatch(/, [1-9]\d* lost$/);
+    expect(inView).toContain(`; ${counted(messages, "message")}, `);
+    // The wheel alone is for the page.
+    const turn = (ctrlKey: boolean): Promise<unknown> =>
+      page.evaluate(`document.querySelector("#diagram").dispatchEvent(
+        new WheelEvent("wheel", { deltaY: -100, ctrlKey: ${ctrlKey}, cancelable: true }))`);
+    expect(await turn(false)).toBe(true);
+    expect(await page.textContent("#window")).toBe(inView);
+    expect(await turn(true)).toBe(false);
+    await eventually(async () => (await page.textContent("#window")) !== inView);
+    expect(errors).toEqual([]);
+  });
+
+  it("shows what went wrong in a failure, and systems that have no words", async () => {
+    const file = join(freshFolder(), "run.html");
+    const { code } = await hearsay(["sim", "--system", "mesh", "--robots", "3", "--report", file]);
+    expect(code).toBe(0);
+    const { page, errors } = await open(file);
+    await eventually(async () => /3 of 3 are up/.test((await page.textContent("#rings"))!));
+    expect(errors).toEqual([]);
+  });
+});
+
+describe("results.html", () => {
+  it("plays the messages of a test, and who was down", async () => {
+    const messages = [event(0, 1, "sent"), event(0, 1.5, "received")];
+    const page = await renderPage({ outcome: outcomeOf(HISTORY), reportText: "", messages });
+    const file = join(freshFolder(), "results.html");
+    writeFileSync(file, page);
+    const watched = await open(file);
+    const ring = (): Promise<string | null> => watched.page.textContent("#rings");
+    await eventually(async () => (await ring()) === "2 of 2 are up");
+    // Killed after 3 seconds; one of them is started again a second later.
+    for (let i = 0; i < 3; i++) await watched.page.keyboard.press("PageDown");
+    await eventually(async () => (await ring()) === "0 of 2 are up");
+    await watched.page.keyboard.press("PageDown");
+    await eventually(async () => (await ring()) === "1 of 2 are up");
+    await watched.page.setViewportSize({ width: 375, height: 812 });
+    const broken = `[...document.querySelectorAll(":is(th, td):not(:has(*))")].filter((cell) => {
+      const text = document.createRange();
+      text.selectNodeContents(cell);
+      return /^\\S{1,12}$/.test(cell.textContent) && text.getClientRects().length > 1;
+    }).map((cell) => cell.textContent)`;
+    expect(await watched.page.evaluate(broken)).toEqual([]);
+    expect(watched.errors).toEqual([]);
+  });
+});

@@ -1,0 +1,111 @@
+/**
+ * Goal: the player can show any moment of a run, whatever came before, exactly as it was recorded.
+ */
+import * as fc from "fast-check";
+import { describe, expect, it } from "vitest";
+
+import { BlockWriter } from "../../../../coordinator/ui/web/block_writer.ts";
+import { CONDITIONS } from "../../../../coordinator/ui/web/client/robots.ts";
+import { diagramHeight } from "../../../../coordinator/ui/web/client/diagram.ts";
+import { dividedSeats, seatsOf } from "../../../../coordinator/ui/web/client/ring_seats.ts";
+import { carriesWords, Run } from "../../../../coordinator/ui/web/client/run.ts";
+
+const FACTS = {
+  endS: 10,
+  nodes: ["r1", "r2", "r3"],
+  services: [],
+  faults: [],
+  gossip: { words: 4, payload: "words" },
+};
+
+function body(): string {
+  return '{"type":"words"}';
+}
+
+describe("a run", () => {
+  it("says what each robot was and knew at any moment", () => {
+    const change = fc.record({
+      stepUs: fc.nat(100_000),
+      robot: fc.nat(2),
+      condition: fc.constantFrom(...CONDITIONS),
+      known: fc.nat(4),
+    });
+    fc.assert(
+      fc.property(fc.array(change), fc.nat(1_000_000), (changes, askedUs) => {
+        const writer = new BlockWriter();
+        const expected = FACTS.nodes.map(() => ({ condition: "absent", known: 0 }));
+        let atUs = 0;
+        for (const { stepUs, robot, condition, known } of changes) {
+          atUs += stepUs;
+          writer.robot(atUs, robot, condition, known);
+          if (atUs <= askedUs) expected[robot] = { condition, known };
+        }
+        const run = new Run(FACTS);
+        run.add(writer.take());
+        const atS = askedUs / 1e6;
+        expect(FACTS.nodes.map((_, robot) => run.robots.at(robot, atS))).toEqual(expected);
+        const sum = expected.reduce((total, { known }) => total + known, 0);
+        expect(run.robots.shareAt(atS)).toBeCloseTo(sum / 12);
+        expect(run.robots.completeAt(atS)).toBe(expected.filter(({ known }) => known === 4).length);
+      }),
+    );
+  });
+
+  it("finds the messages that are under way, over many blocks", () => {
+    const run = new Run(FACTS);
+    const writer = new BlockWriter();
+    const count = 3000;
+    const facts = { src: "r1", dest: "r3", body };
+    for (let i = 0; i < 2 * count; i++) {
+      if (i < count) writer.message(i * 1000, "sent", i, facts);
+      if (i >= 5 && i < count + 5) writer.message(i * 1000, "received", i - 5, facts);
+      if (i % 1000 === 0) run.add(writer.take());
+    }
+    run.add(writer.take());
+    run.messages.end(10);
+    expect(run.messages.ways.count).toBe(count);
+    const under = run.messages.ways.listed(2, 2).map(({ message }) => message);
+    expect(under).toEqual([1995, 1996, 1997, 1998, 1999, 2000]);
+    expect(run.placesOf(0)).toEqual([0, 2]);
+    expect(carriesWords(run, 0)).toBe(true);
+  });
+});
+
+describe("the message diagram", () => {
+  it.each([1, 10, 101, 1000])("is not higher than a screen with %i robots", (count) => {
+    const names = Array.from({ length: count }, (_, i) => `r${i + 1}`);
+    expect(diagramHeight({ names, of: [] })).toBeLessThan(700);
+  });
+});
+
+describe("the ring", () => {
+  it.each([1, 2, 10, 40, 100, 333, 1000])("has room for %i robots beside each other", (count) => {
+    const { x, y, radius } = seatsOf(count, 600);
+    const positions = Array.from(x, (each, i) => [each, y[i]!] as const);
+    const nearest = positions.map(([x1, y1], i) =>
+      Math.min(...positions.map(([x2, y2], j) => (i === j ? 600 : Math.hypot(x1 - x2, y1 - y2)))),
+    );
+    expect(Math.min(...nearest)).toBeGreaterThanOrEqual(2 * radius);
+    expect(Math.max(...positions.map(([a, b]) => Math.hypot(a, b)))).toBeLessThanOrEqual(
+      300 - radius,
+    );
+  });
+
+  it("comes apart where a cut divides it, and stays whole where groups are mixed", () => {
+    const seats = seatsOf(100, 600);
+    const halves = dividedSeats(
+      seats,
+      [...seats.x.keys()].map((i) => (i < 50 ? 0 : 1)),
+      40,
+    );
+    expect(Math.min(...halves.x.slice(0, 50))).toBeGreaterThan(
+      Math.max(...halves.x.slice(50)) + 30,
+    );
+    const mixed = dividedSeats(
+      seats,
+      [...seats.x.keys()].map((i) => i % 2),
+      40,
+    );
+    expect(Math.max(...mixed.x.map((x, i) => Math.abs(x - seats.x[i]!)))).toBeLessThan(3);
+  });
+});
