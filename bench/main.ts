@@ -6,7 +6,7 @@
 import { cpus } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { findRedis } from "../coordinator/redis_server/find.ts";
+import { findRedis } from "../coordinator/run/redis_server/find.ts";
 import { UserError } from "../robots/platform/user_error.ts";
 import { type Benchmark, type BenchContext, isReached, type Row } from "./benchmark.ts";
 import { chat } from "./chat.ts";

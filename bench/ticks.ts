@@ -5,8 +5,8 @@
  *
  * @module
  */
-import { TickRelay } from "../coordinator/host/tick_relay.ts";
-import { Ticks } from "../coordinator/bullmq/ticks.ts";
+import { TickRelay } from "../coordinator/run/host/tick_relay.ts";
+import { Ticks } from "../coordinator/run/bullmq/ticks.ts";
 import { makeLogger } from "../robots/platform/logger.ts";
 import { sleep } from "../robots/platform/deadline.ts";
 import { atMost, type BenchContext, type Benchmark, type Row } from "./benchmark.ts";

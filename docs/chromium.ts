@@ -8,8 +8,8 @@ import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
 
-import { libraryFolders } from "../coordinator/redis_server/binary.ts";
-import { unpackProgram } from "../coordinator/redis_server/debian_packages.ts";
+import { libraryFolders } from "../coordinator/run/redis_server/binary.ts";
+import { unpackProgram } from "../coordinator/run/redis_server/debian_packages.ts";
 import { findOnPath, isExecutable } from "../robots/platform/executable.ts";
 import { writeAtomically } from "../robots/storage/write_atomically.ts";
 

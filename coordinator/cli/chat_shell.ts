@@ -16,7 +16,7 @@ import { describeRule } from "../../robots/faults/describe.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
 import type { ChatNode } from "../chat/chat_node.ts";
 import { gapText, presenceText } from "../chat/screen.ts";
-import { checkPlan } from "../nemesis/change_faults.ts";
+import { checkPlan } from "../run/nemesis/change_faults.ts";
 import { type FaultFlags, faultOptions, readPlan, rulesOf } from "./fault_flags.ts";
 import { GOSSIP_MS } from "./open_chat.ts";
 

@@ -8,7 +8,7 @@ import { type Command, Option } from "commander";
 import type { Redis } from "ioredis";
 import { sleep } from "../../robots/platform/deadline.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
-import { RENEW_MS } from "../redis/leases.ts";
+import { RENEW_MS } from "../run/host/leases.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
 import { hasEnded } from "../../robots/redis/run_config.ts";
 import { UserError } from "../../robots/platform/user_error.ts";

@@ -12,7 +12,7 @@ import {
 } from "../../robots/faults/plan.ts";
 import { networkRules } from "../../robots/faults/network_rules.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
-import { checkPlan } from "../nemesis/change_faults.ts";
+import { checkPlan } from "../run/nemesis/change_faults.ts";
 import { readInput } from "./read_input.ts";
 import { rate, wholeNumber } from "./values.ts";
 

@@ -8,7 +8,7 @@ import { describeRule } from "../../robots/faults/describe.ts";
 import { type FaultPlan, NO_FAULTS, type Rule } from "../../robots/faults/plan.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
-import { changeFaults, checkPlan, healed } from "../nemesis/change_faults.ts";
+import { changeFaults, checkPlan, healed } from "../run/nemesis/change_faults.ts";
 import { type FaultFlags, faultOptions, givenFlags, readPlan, rulesOf } from "./fault_flags.ts";
 import { commandOnRun, type RunFlags, withRun } from "./open_run.ts";
 import { jsonOption } from "./shared_options.ts";

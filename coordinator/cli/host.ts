@@ -5,9 +5,9 @@
  */
 import { Argument, Command, Option } from "commander";
 import { type LogLevel, makeLogger } from "../../robots/platform/logger.ts";
-import { Host } from "../host/host.ts";
+import { Host } from "../run/host/host.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
-import { checkNeeds, CONNECTIONS } from "../redis_server/needs.ts";
+import { checkNeeds, CONNECTIONS } from "../run/redis_server/needs.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
 import { onSignals } from "./signals.ts";
 import {

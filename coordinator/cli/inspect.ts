@@ -16,7 +16,7 @@ import {
   type StreamRecord,
 } from "./inspect_records.ts";
 import { describeRecord } from "./inspect_text.ts";
-import { checkRobots } from "../nemesis/change_faults.ts";
+import { checkRobots } from "../run/nemesis/change_faults.ts";
 import { commandOnRun, type OpenRun, type RunFlags, withRun } from "./open_run.ts";
 import { endOnClosedPipe } from "./signals.ts";
 import {

@@ -10,7 +10,7 @@ import { robotId } from "../../robots/engine/ids.ts";
 import { lookUntil } from "../../robots/platform/deadline.ts";
 import { close, connect, whenReady } from "../../robots/redis/connect.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
-import { LEASE_MS, Leases, RENEW_MS } from "../redis/leases.ts";
+import { LEASE_MS, Leases, RENEW_MS } from "../run/host/leases.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
 import { removeKeys } from "./clean.ts";

@@ -9,7 +9,7 @@ import { type Exchange, EXCHANGES } from "../../robots/engine/robot.ts";
 import { cacheFolder } from "../../robots/platform/cache_folder.ts";
 import { LOG_LEVELS } from "../../robots/platform/logger.ts";
 import { shellQuote } from "../ui/terminal/printable.ts";
-import { type FoundRedis, findRedis, LOCAL_URL } from "../redis_server/find.ts";
+import { type FoundRedis, findRedis, LOCAL_URL } from "../run/redis_server/find.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
 import { recordedRun } from "../run/output_folder.ts";

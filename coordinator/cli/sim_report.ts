@@ -12,7 +12,7 @@ import { robotName } from "../../robots/engine/ids.ts";
 import { scenarioOf } from "../experiment/series.ts";
 import type { SweepResult } from "../experiment/sweep.ts";
 import type { RuleCount, Tally } from "../experiment/tally.ts";
-import { seconds } from "../observe/footer.ts";
+import { seconds } from "../run/observe/footer.ts";
 import { counted, grouped } from "../../robots/engine/format.ts";
 import { type Settled, sizeOf } from "./sim_failure.ts";
 import { SECRET, type Simulation } from "./sim_request.ts";

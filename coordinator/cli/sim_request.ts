@@ -17,7 +17,7 @@ import { DEFAULT_SCENARIO, type Scenario } from "../simulation/scenario.ts";
 import { type Adjustable, roundsAllowed } from "../simulation/swarm.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
 import { checkOutput } from "../run/output_folder.ts";
-import { robotsNamed } from "../nemesis/change_faults.ts";
+import { robotsNamed } from "../run/nemesis/change_faults.ts";
 import { type FaultFlags, givenFlags, plannedFaults, rulesOf } from "./fault_flags.ts";
 
 export interface SimFlags

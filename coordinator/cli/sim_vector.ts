@@ -4,7 +4,7 @@
  * @module
  */
 import type { FaultPlan } from "../../robots/faults/plan.ts";
-import { seconds } from "../observe/footer.ts";
+import { seconds } from "../run/observe/footer.ts";
 import { counted, grouped } from "../../robots/engine/format.ts";
 import { simulateVector, type VectorOptions } from "../simulation/secret/vector.ts";
 import { UserError } from "../../robots/platform/user_error.ts";

@@ -8,7 +8,7 @@ import type { Command } from "commander";
 import { counted } from "../../robots/engine/format.ts";
 import { monotonicNowMs } from "../../robots/platform/clock.ts";
 import { hasEnded } from "../../robots/redis/run_config.ts";
-import { seconds } from "../observe/footer.ts";
+import { seconds } from "../run/observe/footer.ts";
 import { printable } from "../ui/terminal/printable.ts";
 import { type RobotStatus, type RunStatus, takeSnapshot } from "./status_snapshot.ts";
 import { type Cell, type Column, type TableStyle, styled, table } from "../ui/terminal/table.ts";

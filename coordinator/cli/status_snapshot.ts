@@ -6,9 +6,9 @@
 import type { RobotId } from "../../robots/engine/ids.ts";
 import { describeRule } from "../../robots/faults/describe.ts";
 import { monotonicNowMs } from "../../robots/platform/clock.ts";
-import { inboxSizes } from "../observe/backlogs.ts";
-import { RunTally } from "../observe/run_tally.ts";
-import { Leases } from "../redis/leases.ts";
+import { inboxSizes } from "../run/observe/backlogs.ts";
+import { RunTally } from "../run/observe/run_tally.ts";
+import { Leases } from "../run/host/leases.ts";
 import { eventOf } from "../../robots/redis/event_stream.ts";
 import { askRedisOffsetMs } from "../../robots/redis/redis_clock.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
@@ -22,7 +22,7 @@ import { placeNames } from "../../robots/redis/robot_names.ts";
 import type { Claim } from "../../robots/secret/winner_protocol.ts";
 import { readWinner } from "../../robots/redis/winner_key.ts";
 import type { OpenRun } from "./open_run.ts";
-import { inOrder } from "../host/robot_order.ts";
+import { inOrder } from "../run/host/robot_order.ts";
 import { everyEntry } from "../../robots/redis/scan_stream.ts";
 
 /** One place of a run. `null` is what is not known, or not there. */

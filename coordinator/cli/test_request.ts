@@ -19,7 +19,7 @@ import {
   type LatencyDistribution,
   type TestPlan,
 } from "../workbench/plan.ts";
-import { robotsNamed } from "../nemesis/change_faults.ts";
+import { robotsNamed } from "../run/nemesis/change_faults.ts";
 import { readPlan } from "./fault_flags.ts";
 import { readReplay } from "./read_input.ts";
 

@@ -4,10 +4,10 @@
  * @module
  */
 import { lookUntil } from "../../robots/platform/deadline.ts";
-import { LEASE_MS, Leases } from "../redis/leases.ts";
+import { LEASE_MS, Leases } from "../run/host/leases.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
 import type { RobotId } from "../../robots/engine/ids.ts";
-import { inOrder } from "../host/robot_order.ts";
+import { inOrder } from "../run/host/robot_order.ts";
 
 /** Robots have 2.5 s to end; the lease of a process that could not release it runs out after that. */
 export const LEASES_GONE_MS_MAX = 2500 + LEASE_MS + 1000;

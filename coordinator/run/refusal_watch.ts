@@ -6,9 +6,9 @@
  */
 import { monotonicNowMs } from "../../robots/platform/clock.ts";
 import { sleep } from "../../robots/platform/deadline.ts";
-import type { RunTally } from "../observe/run_tally.ts";
+import type { RunTally } from "./observe/run_tally.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
-import { checkNeeds } from "../redis_server/needs.ts";
+import { checkNeeds } from "./redis_server/needs.ts";
 import { RedisRefusal } from "../../robots/redis/refusal.ts";
 
 /** Redis is not asked while robots learn: a run that has all its connections needs no more. */

@@ -9,7 +9,7 @@ import type { HearsayEvent } from "../../robots/runtime/events.ts";
 import { factsOfRun } from "../ui/recording/run_facts.ts";
 import { EventRecording } from "../ui/recording/event_recording.ts";
 import { shellQuote } from "../ui/terminal/printable.ts";
-import type { RunResult } from "../observe/run_result.ts";
+import type { RunResult } from "./observe/run_result.ts";
 import type { RunConfig } from "../../robots/redis/run_config.ts";
 import type { RunOptions } from "./options.ts";
 import { reportPage } from "../ui/web/report_page.ts";

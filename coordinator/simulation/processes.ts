@@ -5,7 +5,7 @@
  * @module
  */
 import type { KeyedRandom } from "../../robots/engine/random.ts";
-import { RestartPolicy } from "../policy/restart_policy.ts";
+import { RestartPolicy } from "../run/policy/restart_policy.ts";
 import { EVENT, SOON_US } from "./events.ts";
 import type { Nodes } from "./population.ts";
 import type { TimingWheel } from "./timing_wheel.ts";

@@ -8,8 +8,8 @@ import { expect, test } from "vitest";
 
 import { connect, whenReady } from "../../robots/redis/connect.ts";
 import { runKeys } from "../../robots/redis/keys.ts";
-import { checkNeeds, neededCommands } from "../../coordinator/redis_server/needs.ts";
-import type { PrivateServer } from "../../coordinator/redis_server/private_server.ts";
+import { checkNeeds, neededCommands } from "../../coordinator/run/redis_server/needs.ts";
+import type { PrivateServer } from "../../coordinator/run/redis_server/private_server.ts";
 import { eventually } from "../support/eventually.ts";
 import { freshFolder, hearsay, type Running, startHearsay } from "../support/hearsay.ts";
 import { freshRun, startRedis } from "../support/redis.ts";

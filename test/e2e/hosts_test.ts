@@ -7,7 +7,7 @@ import { expect, onTestFinished, test } from "vitest";
 
 import type { RunStatus } from "../../coordinator/cli/status_snapshot.ts";
 import { connect, whenReady } from "../../robots/redis/connect.ts";
-import { sendControl } from "../../coordinator/redis/control.ts";
+import { sendControl } from "../../coordinator/run/host/control.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
 import type { RobotId } from "../../robots/engine/ids.ts";
 import type { FaultPlan } from "../../robots/faults/plan.ts";

@@ -1,7 +1,7 @@
 /** What hosts and robots would do in answer is done by hand here; with real ones see test/e2e. */
 import { describe, expect, test } from "vitest";
 
-import { ControlReader } from "../../../coordinator/redis/control.ts";
+import { ControlReader } from "../../../coordinator/run/host/control.ts";
 import type { RosterEntry } from "../../../robots/redis/run_config.ts";
 import { eventually } from "../../support/eventually.ts";
 import { command, looks, type HandmadeRun, makeRun, r1, r2 } from "./fixture.ts";

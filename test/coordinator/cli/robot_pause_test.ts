@@ -6,7 +6,7 @@
 import { readFile } from "node:fs/promises";
 import { expect, test } from "vitest";
 
-import { sendControl } from "../../../coordinator/redis/control.ts";
+import { sendControl } from "../../../coordinator/run/host/control.ts";
 import { eventOf } from "../../../robots/redis/event_stream.ts";
 import { robotId } from "../../../robots/engine/ids.ts";
 import { StreamEntry } from "../../../robots/transport/redis/stream_entry.ts";

@@ -3,8 +3,8 @@
  */
 import { expect, it } from "vitest";
 
-import { resultOf } from "../../../coordinator/observe/run_result.ts";
-import { RunTally } from "../../../coordinator/observe/run_tally.ts";
+import { resultOf } from "../../../coordinator/run/observe/run_result.ts";
+import { RunTally } from "../../../coordinator/run/observe/run_tally.ts";
 import { RunReport } from "../../../coordinator/run/report.ts";
 import { robotId } from "../../../robots/engine/ids.ts";
 import { EventBuffer } from "../../../robots/runtime/events.ts";

@@ -5,7 +5,7 @@ import { describe, expect, test } from "vitest";
 
 import { ROBOTS_MAX, VIRTUAL_MS_MAX, endMsMax } from "../../../coordinator/experiment/limits.ts";
 import { scenarioSchema } from "../../../coordinator/experiment/scenario_schema.ts";
-import { robotsNamed } from "../../../coordinator/nemesis/change_faults.ts";
+import { robotsNamed } from "../../../coordinator/run/nemesis/change_faults.ts";
 import {
   convergenceRounds,
   DEFAULT_SCENARIO,

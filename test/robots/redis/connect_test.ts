@@ -5,7 +5,7 @@ import type { Redis } from "ioredis";
 import { describe, expect, it, onTestFinished } from "vitest";
 
 import { close, connect, type ConnectOptions, whenReady } from "../../../robots/redis/connect.ts";
-import { probe } from "../../../coordinator/redis_server/probe.ts";
+import { probe } from "../../../coordinator/run/redis_server/probe.ts";
 import { parseRedisUrl, redactRedisUrl } from "../../../robots/redis/url.ts";
 import { UserError } from "../../../robots/platform/user_error.ts";
 import { selfSigned } from "../../support/certificate.ts";

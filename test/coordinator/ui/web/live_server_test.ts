@@ -5,8 +5,8 @@ import { request } from "node:http";
 import { afterEach, describe, expect, it } from "vitest";
 
 import { LiveFeed } from "../../../../coordinator/ui/web/live_feed.ts";
-import { LiveRun } from "../../../../coordinator/watch/live_run.ts";
-import { serveRun } from "../../../../coordinator/watch/live_page.ts";
+import { LiveRun } from "../../../../coordinator/run/watch/live_run.ts";
+import { serveRun } from "../../../../coordinator/run/watch/live_page.ts";
 import type { PageServer } from "../../../../coordinator/ui/web/http_server.ts";
 import { monotonicNowMs } from "../../../../robots/platform/clock.ts";
 import { UserError } from "../../../../robots/platform/user_error.ts";

@@ -1,0 +1,42 @@
+/**
+ * Pauses processes. A guard process resumes them, even if the process that paused them has died.
+ *
+ * @module
+ */
+import { spawn } from "node:child_process";
+import { signalProcess } from "../../../robots/platform/signal_process.ts";
+
+/** Resumes a process when its own stdin ends, which it does when the pausing process dies. */
+const WAKE = 'read _; kill -CONT "$1"';
+
+const STOP_AND_WAKE = 'kill -STOP "$1"; sleep "$2"; kill -CONT "$1"';
+
+/** Pauses a process (SIGSTOP) until the returned function is called or this process ends. */
+export function pauseUntilClosed(pid: number): () => void {
+  const guard = spawn("sh", ["-c", WAKE, "sh", String(pid)], {
+    stdio: ["pipe", "ignore", "ignore"],
+  });
+  // Not before the guard runs: this process may die at any moment.
+  guard.once("spawn", () => signalProcess(pid, "SIGSTOP"));
+  guard.on("error", () => {});
+  guard.stdin.on("error", () => {});
+  guard.unref();
+  let ended = false;
+  return () => {
+    if (ended) return;
+    ended = true;
+    guard.removeAllListeners("spawn");
+    signalProcess(pid, "SIGCONT");
+    // It must not end the next pause.
+    guard.kill("SIGKILL");
+    guard.stdin.destroy();
+  };
+}
+
+/** Pauses this process for `forMs`. */
+export function pauseSelf(forMs: number): void {
+  const args = ["-c", STOP_AND_WAKE, "sh", String(process.pid), String(forMs / 1000)];
+  const guard = spawn("sh", args, { stdio: "ignore", detached: true });
+  guard.on("error", () => {});
+  guard.unref();
+}

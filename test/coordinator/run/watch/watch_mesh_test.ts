@@ -1,0 +1,26 @@
+/**
+ * Goal: a mesh is shown with all its members, whichever of them is asked.
+ */
+import { expect, it, onTestFinished } from "vitest";
+
+import { LiveFeed } from "../../../../coordinator/ui/web/live_feed.ts";
+import { watchMesh } from "../../../../coordinator/run/watch/watch_mesh.ts";
+import { Mesh } from "../../../../robots/mesh/mod.ts";
+import { eventually } from "../../../support/eventually.ts";
+
+it("hears of every member and of their messages, and is none itself", async () => {
+  const a = await Mesh.open({ id: "a" });
+  onTestFinished(() => a.close());
+  const b = await Mesh.open({ id: "b", peers: [a.status().address] });
+  onTestFinished(() => b.close());
+  const { live, observer } = await watchMesh(new LiveFeed(), a.status().address, undefined);
+  onTestFinished(() => {
+    live.end("over");
+    return observer.close();
+  });
+  a.set("greeting", "hello");
+  const { tally } = live;
+  await eventually(() => tally.robots.has("a") && tally.robots.has("b"));
+  await eventually(() => tally.messages.sent > 0 && tally.messages.delivered > 0);
+  expect(a.status().alive).toBe(1);
+});
