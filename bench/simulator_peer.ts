@@ -4,12 +4,12 @@
  *
  * @module
  */
-import { DEFAULT_SCENARIO, type Scenario } from "../coordinator/simulation/scenario.ts";
-import { simulate } from "../coordinator/simulation/simulate.ts";
-import { swarmScenario } from "../coordinator/simulation/swarm.ts";
-import { TimingWheel } from "../coordinator/simulation/timing_wheel.ts";
-import { simulateVector } from "../coordinator/simulation/secret/vector.ts";
-import type { LossOf } from "../coordinator/simulation/secret/vector_loss.ts";
+import { DEFAULT_SCENARIO, type Scenario } from "../coordinator/simulator/world/scenario.ts";
+import { simulate } from "../coordinator/simulator/world/simulate.ts";
+import { swarmScenario } from "../coordinator/simulator/world/swarm.ts";
+import { TimingWheel } from "../coordinator/simulator/world/timing_wheel.ts";
+import { simulateVector } from "../coordinator/simulator/world/secret/vector.ts";
+import type { LossOf } from "../coordinator/simulator/world/secret/vector_loss.ts";
 import { serve } from "./peer.ts";
 import { Ceiling } from "./simulator_ceiling.ts";
 

@@ -10,20 +10,20 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { build } from "rolldown";
-import { playgroundPage } from "../coordinator/playground/page.ts";
+import { playgroundPage } from "../coordinator/simulator/playground/page.ts";
 
 const ROOT = join(import.meta.dirname, "..");
 const FILE = join(ROOT, "docs/playground.html");
 
 /** Node's checksum, which is all that the simulator needs of Node. */
 const INSTEAD_OF_NODE = {
-  "node:zlib": join(ROOT, "coordinator/playground/browser_zlib.ts"),
+  "node:zlib": join(ROOT, "coordinator/simulator/playground/browser_zlib.ts"),
 };
 
 /** Without comments and long names, so that it changes only when the program does. */
 async function bundled(entry: string): Promise<string> {
   const { output } = await build({
-    input: join(ROOT, "coordinator/playground", entry),
+    input: join(ROOT, "coordinator/simulator/playground", entry),
     platform: "browser",
     resolve: { alias: INSTEAD_OF_NODE },
     write: false,

@@ -1,7 +1,7 @@
 /**
  * Histories: invocations and completions of clients' operations in order, as Jepsen and Maelstrom
  * record them. The checkers in this folder judge a history after the run; those in
- * coordinator/invariants watch a run while it lasts.
+ * coordinator/simulator/invariants watch a run while it lasts.
  *
  * @module
  */

@@ -4,7 +4,7 @@
  * @module
  */
 import { readFileSync } from "node:fs";
-import { parseReplay, type ReplayFormat } from "../experiment/replay_file.ts";
+import { parseReplay, type ReplayFormat } from "../simulator/experiment/replay_file.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
 
 const REASONS: Record<string, string> = {

@@ -4,11 +4,11 @@
  * @module
  */
 import { Command, InvalidArgumentError, Option } from "commander";
-import { ROBOTS_MAX, VIRTUAL_MS_MAX, WORDS_MAX } from "../experiment/limits.ts";
-import { loadSimulator } from "../experiment/load_simulator.ts";
-import { scenarioOf } from "../experiment/series.ts";
-import { parseSeeds, SEED_MAX, type SeedRange } from "../experiment/seeds.ts";
-import { DEFAULT_SCENARIO, WORD_STRATEGIES } from "../simulation/scenario.ts";
+import { ROBOTS_MAX, VIRTUAL_MS_MAX, WORDS_MAX } from "../simulator/experiment/limits.ts";
+import { loadSimulator } from "../simulator/experiment/load_simulator.ts";
+import { scenarioOf } from "../simulator/experiment/series.ts";
+import { parseSeeds, SEED_MAX, type SeedRange } from "../simulator/experiment/seeds.ts";
+import { DEFAULT_SCENARIO, WORD_STRATEGIES } from "../simulator/world/scenario.ts";
 import { faultOptions } from "./fault_flags.ts";
 import { commandLine, choiceOption, exchangeOption, jsonOption } from "./shared_options.ts";
 import { replayFailure, traceRun } from "./sim_replay.ts";

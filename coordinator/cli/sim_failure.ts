@@ -5,14 +5,22 @@
  */
 import { createHash } from "node:crypto";
 import { dirname, join } from "node:path";
-import { replayText, writeReplay } from "../experiment/replay_file.ts";
-import { SCENARIO_REPLAY, type ScenarioReplay } from "../experiment/scenario_replay.ts";
-import { shrink, SHRINK_ATTEMPTS_MAX, type ShrunkScenario } from "../experiment/shrink.ts";
-import { answeredLater } from "../experiment/shrinking.ts";
-import { SimThread, type SimThreadOptions, ThreadDied } from "../experiment/sim_thread.ts";
+import { replayText, writeReplay } from "../simulator/experiment/replay_file.ts";
+import { SCENARIO_REPLAY, type ScenarioReplay } from "../simulator/experiment/scenario_replay.ts";
+import {
+  shrink,
+  SHRINK_ATTEMPTS_MAX,
+  type ShrunkScenario,
+} from "../simulator/experiment/shrink.ts";
+import { answeredLater } from "../simulator/experiment/shrinking.ts";
+import {
+  SimThread,
+  type SimThreadOptions,
+  ThreadDied,
+} from "../simulator/experiment/sim_thread.ts";
 import { counted } from "../../robots/engine/format.ts";
 import type { ProgressView } from "../ui/terminal/progress.ts";
-import type { Scenario } from "../simulation/scenario.ts";
+import type { Scenario } from "../simulator/world/scenario.ts";
 import { SECRET } from "./sim_request.ts";
 import { systemSeenFrom } from "./sim_system.ts";
 

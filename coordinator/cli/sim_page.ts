@@ -4,12 +4,12 @@
  * @module
  */
 import { grouped } from "../../robots/engine/format.ts";
-import { writeReplay } from "../experiment/replay_file.ts";
+import { writeReplay } from "../simulator/experiment/replay_file.ts";
 import { factsOf } from "../ui/recording/run_facts.ts";
-import { RunRecording } from "../experiment/run_recording.ts";
-import { type Simulate, trial } from "../experiment/trial.ts";
-import type { SimulationOutcome } from "../simulation/outcome.ts";
-import type { Scenario } from "../simulation/scenario.ts";
+import { RunRecording } from "../simulator/experiment/run_recording.ts";
+import { type Simulate, trial } from "../simulator/experiment/trial.ts";
+import type { SimulationOutcome } from "../simulator/world/outcome.ts";
+import type { Scenario } from "../simulator/world/scenario.ts";
 import type { RunBlock } from "../ui/web/client/run.ts";
 import { type Report, reportPage } from "../ui/web/report_page.ts";
 import { sizeOf } from "./sim_failure.ts";

@@ -5,14 +5,14 @@
  */
 import { dirname } from "node:path";
 import type { Command } from "commander";
-import { narrate } from "../experiment/narrate.ts";
-import { SCENARIO_REPLAY, type ScenarioReplay } from "../experiment/scenario_replay.ts";
-import { loadSimulator } from "../experiment/load_simulator.ts";
-import { scenarioOf } from "../experiment/series.ts";
-import { type Simulate, trial } from "../experiment/trial.ts";
-import type { SimulationOutcome } from "../simulation/outcome.ts";
-import type { Scenario } from "../simulation/scenario.ts";
-import type { SimulationStep } from "../simulation/step.ts";
+import { narrate } from "../simulator/experiment/narrate.ts";
+import { SCENARIO_REPLAY, type ScenarioReplay } from "../simulator/experiment/scenario_replay.ts";
+import { loadSimulator } from "../simulator/experiment/load_simulator.ts";
+import { scenarioOf } from "../simulator/experiment/series.ts";
+import { type Simulate, trial } from "../simulator/experiment/trial.ts";
+import type { SimulationOutcome } from "../simulator/world/outcome.ts";
+import type { Scenario } from "../simulator/world/scenario.ts";
+import type { SimulationStep } from "../simulator/world/step.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
 import { VERSION } from "../../robots/platform/version.ts";
 import { endOnClosedPipe } from "./signals.ts";

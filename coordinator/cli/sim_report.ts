@@ -6,12 +6,12 @@
 import { ownCommand } from "../../robots/platform/own_command.ts";
 import { describeRule } from "../../robots/faults/describe.ts";
 import type { FaultPlan } from "../../robots/faults/plan.ts";
-import type { Violation } from "../invariants/checker.ts";
-import { countSeeds } from "../experiment/seeds.ts";
+import type { Violation } from "../simulator/invariants/checker.ts";
+import { countSeeds } from "../simulator/experiment/seeds.ts";
 import { robotName } from "../../robots/engine/ids.ts";
-import { scenarioOf } from "../experiment/series.ts";
-import type { SweepResult } from "../experiment/sweep.ts";
-import type { RuleCount, Tally } from "../experiment/tally.ts";
+import { scenarioOf } from "../simulator/experiment/series.ts";
+import type { SweepResult } from "../simulator/experiment/sweep.ts";
+import type { RuleCount, Tally } from "../simulator/experiment/tally.ts";
 import { seconds } from "../run/observe/footer.ts";
 import { counted, grouped } from "../../robots/engine/format.ts";
 import { type Settled, sizeOf } from "./sim_failure.ts";

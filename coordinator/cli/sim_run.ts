@@ -4,9 +4,9 @@
  * @module
  */
 import type { Command } from "commander";
-import { countSeeds, describeSeeds } from "../experiment/seeds.ts";
-import { scenarioOf } from "../experiment/series.ts";
-import { sweep, type SweepResult } from "../experiment/sweep.ts";
+import { countSeeds, describeSeeds } from "../simulator/experiment/seeds.ts";
+import { scenarioOf } from "../simulator/experiment/series.ts";
+import { sweep, type SweepResult } from "../simulator/experiment/sweep.ts";
 import { counted } from "../../robots/engine/format.ts";
 import { progressOn, type ProgressView } from "../ui/terminal/progress.ts";
 import { commandLine } from "./shared_options.ts";

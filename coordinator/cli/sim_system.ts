@@ -7,12 +7,12 @@ import { relative, resolve, sep } from "node:path";
 import { pathToFileURL } from "node:url";
 import { importDefault } from "../../robots/platform/import_default.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
-import { flawOfSystem } from "../simulation/system/check_system.ts";
+import { flawOfSystem } from "../simulator/world/system/check_system.ts";
 import { SECRET } from "./sim_request.ts";
 
 /** Systems of this project, by name. */
 const NAMED: Readonly<Record<string, URL>> = {
-  mesh: new URL("../simulation/system/mesh_system.ts", import.meta.url),
+  mesh: new URL("../simulator/world/system/mesh_system.ts", import.meta.url),
   chat: new URL("../simulation/system/chat_system.ts", import.meta.url),
   scores: new URL("../simulation/system/scores_system.ts", import.meta.url),
 };

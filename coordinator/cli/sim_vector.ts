@@ -6,7 +6,7 @@
 import type { FaultPlan } from "../../robots/faults/plan.ts";
 import { seconds } from "../run/observe/footer.ts";
 import { counted, grouped } from "../../robots/engine/format.ts";
-import { simulateVector, type VectorOptions } from "../simulation/secret/vector.ts";
+import { simulateVector, type VectorOptions } from "../simulator/world/secret/vector.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
 import type { SimFlags, Simulation } from "./sim_request.ts";
 

@@ -8,7 +8,7 @@ import { join, relative } from "node:path";
 import { mkdir } from "node:fs/promises";
 import { stringifyJson } from "../../robots/engine/json.ts";
 import { NS_PER_S } from "../workbench/clock/clock.ts";
-import { replayText, writeReplay } from "../experiment/replay_file.ts";
+import { replayText, writeReplay } from "../simulator/experiment/replay_file.ts";
 import { TEST_REPLAY } from "../workbench/run/case_file.ts";
 import type { Script, Watcher } from "../workbench/run/conduct.ts";
 import type { NetworkJournal } from "../workbench/network/envelope.ts";

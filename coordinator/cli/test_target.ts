@@ -9,7 +9,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { loadProgram } from "../../robots/node/load_program.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
-import { withoutChance } from "../simulation/forbid_nondeterminism.ts";
+import { withoutChance } from "../simulator/world/forbid_nondeterminism.ts";
 import { fileSink } from "../workbench/record/message_log.ts";
 import { processHost } from "../workbench/nodes/process_host.ts";
 import {

@@ -4,11 +4,11 @@
  * @module
  */
 import type { FaultPlan } from "../../robots/faults/plan.ts";
-import type { SimulationOutcome } from "../../coordinator/simulation/outcome.ts";
-import type { Scenario } from "../../coordinator/simulation/scenario.ts";
-import type { SimulationStep } from "../../coordinator/simulation/step.ts";
-import { narrate } from "../../coordinator/experiment/narrate.ts";
-import { type Simulate, trial } from "../../coordinator/experiment/trial.ts";
+import type { SimulationOutcome } from "../../coordinator/simulator/world/outcome.ts";
+import type { Scenario } from "../../coordinator/simulator/world/scenario.ts";
+import type { SimulationStep } from "../../coordinator/simulator/world/step.ts";
+import { narrate } from "../../coordinator/simulator/experiment/narrate.ts";
+import { type Simulate, trial } from "../../coordinator/simulator/experiment/trial.ts";
 
 /** A run with everything that happened in it. */
 export interface RecordedRun {

@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { simulate, type SimulateOptions } from "../../coordinator/simulation/simulate.ts";
-import { TimingWheel } from "../../coordinator/simulation/timing_wheel.ts";
+import { simulate, type SimulateOptions } from "../../coordinator/simulator/world/simulate.ts";
+import { TimingWheel } from "../../coordinator/simulator/world/timing_wheel.ts";
 import { scenarioOfSeed } from "./series.ts";
 
 /** The trace hashes of seeds 1 to `seeds`. */

@@ -6,7 +6,7 @@
  */
 import { Worker } from "node:worker_threads";
 
-import type { ShrunkScenario } from "../../coordinator/experiment/shrink.ts";
+import type { ShrunkScenario } from "../../coordinator/simulator/experiment/shrink.ts";
 import type { Edit, Mutant } from "./mutants/mutant.ts";
 
 /** What a worker is asked. */

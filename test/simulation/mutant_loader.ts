@@ -9,7 +9,7 @@ import { readFileSync } from "node:fs";
 import { registerHooks } from "node:module";
 import { fileURLToPath } from "node:url";
 
-import type { Simulate } from "../../coordinator/experiment/trial.ts";
+import type { Simulate } from "../../coordinator/simulator/experiment/trial.ts";
 import { applied, type Edit } from "./mutants/mutant.ts";
 
 const ROOT = new URL("../../", import.meta.url).href;
@@ -47,7 +47,7 @@ export class MutantLoader {
    */
   async load(name: string, edits: readonly Edit[]): Promise<Simulate> {
     this.#edits.set(name, edits);
-    const url = `${ROOT}coordinator/simulation/simulate.ts${MARK}${name}`;
+    const url = `${ROOT}coordinator/simulator/world/simulate.ts${MARK}${name}`;
     return ((await import(url)) as { simulate: Simulate }).simulate;
   }
 

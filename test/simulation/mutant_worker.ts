@@ -5,12 +5,12 @@
  */
 import { parentPort } from "node:worker_threads";
 
-import { shrink } from "../../coordinator/experiment/shrink.ts";
-import { answered } from "../../coordinator/experiment/shrinking.ts";
-import { type Simulate, trial } from "../../coordinator/experiment/trial.ts";
-import type { Scenario } from "../../coordinator/simulation/scenario.ts";
-import type { SimulationStep } from "../../coordinator/simulation/step.ts";
-import { TimingWheel } from "../../coordinator/simulation/timing_wheel.ts";
+import { shrink } from "../../coordinator/simulator/experiment/shrink.ts";
+import { answered } from "../../coordinator/simulator/experiment/shrinking.ts";
+import { type Simulate, trial } from "../../coordinator/simulator/experiment/trial.ts";
+import type { Scenario } from "../../coordinator/simulator/world/scenario.ts";
+import type { SimulationStep } from "../../coordinator/simulator/world/step.ts";
+import { TimingWheel } from "../../coordinator/simulator/world/timing_wheel.ts";
 import type { Hunted, HuntTask } from "./hunt.ts";
 import { MutantLoader } from "./mutant_loader.ts";
 import { scenarioOfSeed } from "./series.ts";

@@ -7,7 +7,7 @@ import type { Chat } from "../../../robots/chat/chat.ts";
 import { Conversation } from "../../../robots/chat/conversation.ts";
 import type { Command } from "../../../robots/chat/decide.ts";
 import { type ChatEvent, eventKey } from "../../../robots/chat/event.ts";
-import type { Invariant, SystemNode } from "./system.ts";
+import type { Invariant, SystemNode } from "../../simulator/world/system/system.ts";
 
 /** What somebody has said in this life. */
 export interface Said {

@@ -23,8 +23,8 @@ import {
   projectionsAgree,
   type Said,
 } from "./chat_invariants.ts";
-import { beginMeshLife, BYTES } from "./mesh_life.ts";
-import type { System } from "./system.ts";
+import { beginMeshLife, BYTES } from "../../simulator/world/system/mesh_life.ts";
+import type { System } from "../../simulator/world/system/system.ts";
 
 /** All have the same. */
 const MODERATOR = new Moderator(readWords("reject forbidden"));

@@ -15,8 +15,8 @@ import {
   type ScoresMesh,
   sharedScores,
 } from "../../../robots/scores/shared_scores.ts";
-import { beginMeshLife, BYTES, type MeshLife } from "./mesh_life.ts";
-import type { Invariant, System, SystemNode } from "./system.ts";
+import { beginMeshLife, BYTES, type MeshLife } from "../../simulator/world/system/mesh_life.ts";
+import type { Invariant, System, SystemNode } from "../../simulator/world/system/system.ts";
 
 /** Few, so that writes meet. */
 const PLAYERS = 4;

@@ -11,7 +11,7 @@ import { hash32, KeyedRandom } from "../../../robots/engine/random.ts";
 import { PASS } from "../../../robots/faults/fate.ts";
 import { isPartitionRule } from "../../../robots/faults/plan.ts";
 import type { Message } from "../../../robots/node/message.ts";
-import type { WorldFaults } from "../../simulation/world_faults.ts";
+import type { WorldFaults } from "../../simulator/world/world_faults.ts";
 import { Arrivals } from "./delivery_order.ts";
 import { type Clock, NS_PER_MS } from "../clock/clock.ts";
 import type { Endpoint, Envelope, NetworkJournal, EnvelopeKind } from "./envelope.ts";

@@ -9,7 +9,7 @@ import {
   isStoreRule,
   type Rule,
 } from "../../../robots/faults/plan.ts";
-import { WorldFaults } from "../../simulation/world_faults.ts";
+import { WorldFaults } from "../../simulator/world/world_faults.ts";
 import type { TestPlan } from "../plan.ts";
 
 /**

@@ -12,7 +12,7 @@ import type { Message } from "../../../robots/node/message.ts";
 import type { NodeProgram } from "../../../robots/node/node.ts";
 import { type Clock, NS_PER_MS } from "../clock/clock.ts";
 import type { Envelope } from "../network/envelope.ts";
-import { currentRun } from "../../simulation/forbid_nondeterminism.ts";
+import { currentRun } from "../../simulator/world/forbid_nondeterminism.ts";
 import type { NodeHost, HostEvents, HostMaker } from "./node_host.ts";
 
 /** What a node wrote for people, kept for when it breaks. */

@@ -6,7 +6,7 @@
  */
 import { hash32 } from "../../../robots/engine/random.ts";
 import { stringifyJson } from "../../../robots/engine/json.ts";
-import { TraceHash } from "../../simulation/trace_hash.ts";
+import { TraceHash } from "../../simulator/world/trace_hash.ts";
 import type { Envelope, NetworkJournal, EnvelopeLossReason } from "../network/envelope.ts";
 
 const SENT = 1;

@@ -8,7 +8,7 @@ import { VERSION } from "../../../robots/platform/version.ts";
 import type { Clock } from "../clock/clock.ts";
 import { conduct, type Script, type Watcher } from "./conduct.ts";
 import type { NetworkJournal } from "../network/envelope.ts";
-import { withChance, withoutChance } from "../../simulation/forbid_nondeterminism.ts";
+import { withChance, withoutChance } from "../../simulator/world/forbid_nondeterminism.ts";
 import type { HostMaker } from "../nodes/node_host.ts";
 import { judge } from "../report/judge.ts";
 import { joined } from "../record/journals.ts";

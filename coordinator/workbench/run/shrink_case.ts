@@ -6,14 +6,18 @@
  */
 import type { NodeProgram } from "../../../robots/node/node.ts";
 import type { Rule } from "../../../robots/faults/plan.ts";
-import { firstThatFails, minimal, type Trials } from "../../experiment/delta_debugging.ts";
+import {
+  firstThatFails,
+  minimal,
+  type Trials,
+} from "../../simulator/experiment/delta_debugging.ts";
 import {
   answeredLater,
   type Shrunk,
   shrinking,
   type ShrinkOptions,
-} from "../../experiment/shrinking.ts";
-import { simplerRules } from "../../experiment/simpler_rules.ts";
+} from "../../simulator/experiment/shrinking.ts";
+import { simplerRules } from "../../simulator/experiment/simpler_rules.ts";
 import { NS_PER_MS } from "../clock/clock.ts";
 import type { Script } from "./conduct.ts";
 import type { TestPlan } from "../plan.ts";

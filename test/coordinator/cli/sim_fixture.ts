@@ -12,7 +12,7 @@ import type { SimSurroundings } from "../../../coordinator/cli/sim_request.ts";
 import { UserError } from "../../../robots/platform/user_error.ts";
 import type { FaultPlan } from "../../../robots/faults/plan.ts";
 import { freshFolder } from "../../support/hearsay.ts";
-import { FAKE_SIMULATOR, type Script, script } from "../experiment/fake_simulator.ts";
+import { FAKE_SIMULATOR, type Script, script } from "../simulator/experiment/fake_simulator.ts";
 
 /** What a command said, and its exit code. */
 export interface Said {

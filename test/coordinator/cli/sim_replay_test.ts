@@ -3,10 +3,10 @@
  */
 import { describe, expect, test } from "vitest";
 
-import { replayText } from "../../../coordinator/experiment/replay_file.ts";
-import { SCENARIO_REPLAY } from "../../../coordinator/experiment/scenario_replay.ts";
-import { DEFAULT_SCENARIO, type Scenario } from "../../../coordinator/simulation/scenario.ts";
-import { simulate } from "../../../coordinator/simulation/simulate.ts";
+import { replayText } from "../../../coordinator/simulator/experiment/replay_file.ts";
+import { SCENARIO_REPLAY } from "../../../coordinator/simulator/experiment/scenario_replay.ts";
+import { DEFAULT_SCENARIO, type Scenario } from "../../../coordinator/simulator/world/scenario.ts";
+import { simulate } from "../../../coordinator/simulator/world/simulate.ts";
 import { fileWith, planFile, sim } from "./sim_fixture.ts";
 
 describe("a replay", () => {

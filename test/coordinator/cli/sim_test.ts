@@ -7,10 +7,10 @@ import { describe, expect, test } from "vitest";
 
 import { simCommand } from "../../../coordinator/cli/sim.ts";
 import { checkSimulation, type SimFlags } from "../../../coordinator/cli/sim_request.ts";
-import { parseReplay } from "../../../coordinator/experiment/replay_file.ts";
-import { SCENARIO_REPLAY } from "../../../coordinator/experiment/scenario_replay.ts";
-import { DEFAULT_SCENARIO } from "../../../coordinator/simulation/scenario.ts";
-import { simulate } from "../../../coordinator/simulation/simulate.ts";
+import { parseReplay } from "../../../coordinator/simulator/experiment/replay_file.ts";
+import { SCENARIO_REPLAY } from "../../../coordinator/simulator/experiment/scenario_replay.ts";
+import { DEFAULT_SCENARIO } from "../../../coordinator/simulator/world/scenario.ts";
+import { simulate } from "../../../coordinator/simulator/world/simulate.ts";
 import { fake, inFreshFolder, planFile, scripted, sim } from "./sim_fixture.ts";
 
 describe("one run", () => {

@@ -4,7 +4,7 @@
 import { describe, expect, it } from "vitest";
 
 import { keyValueRequest } from "../../../coordinator/workbench/services/key_value_request.ts";
-import { parseReplay, replayText } from "../../../coordinator/experiment/replay_file.ts";
+import { parseReplay, replayText } from "../../../coordinator/simulator/experiment/replay_file.ts";
 import { TEST_REPLAY } from "../../../coordinator/workbench/run/case_file.ts";
 import { MessageLog, readMessages } from "../../../coordinator/workbench/record/message_log.ts";
 import { readMessage } from "../../../coordinator/workbench/nodes/node_output.ts";

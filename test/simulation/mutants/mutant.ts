@@ -27,7 +27,7 @@ export type StageName = keyof typeof STAGES;
 /** A change of a source file. */
 export type Edit = Pick<Mutant, "file" | "find" | "replace">;
 
-const WORLD = "coordinator/simulation/world.ts";
+const WORLD = "coordinator/simulator/world/world.ts";
 
 /**
  * Changes of the simulated world. With sound robots there is no violation in them: the test shows it.
@@ -56,7 +56,7 @@ export const STAGES = {
   /** Writing the file takes long, so that others can claim meanwhile when the store has forgotten. */
   slowDisk: [
     {
-      file: "coordinator/simulation/secret/result_publishing.ts",
+      file: "coordinator/simulator/world/secret/result_publishing.ts",
       find: "const WRITE_US = 5_000;",
       replace: "const WRITE_US = 500_000;",
     },

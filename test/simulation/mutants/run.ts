@@ -107,7 +107,7 @@ export const RUN_MUTANTS: readonly Mutant[] = [
     ],
     { stage: "contradiction" },
   ),
-  ...inFile("coordinator/simulation/secret/population.ts", [
+  ...inFile("coordinator/simulator/world/secret/population.ts", [
     {
       name: "boot-always-one",
       find: "const boot = (this.boots[index]! += 1);",
@@ -133,7 +133,7 @@ export const RUN_MUTANTS: readonly Mutant[] = [
       why: "the only copy of a word may be deleted",
     },
   ]),
-  ...inFile("coordinator/simulation/secret/result_publishing.ts", [
+  ...inFile("coordinator/simulator/world/secret/result_publishing.ts", [
     {
       name: "store-overwrites-claim",
       find: "      if (this.#held === undefined) {\n        this.#held = attempt.claim;",
@@ -160,7 +160,7 @@ export const RUN_MUTANTS: readonly Mutant[] = [
       why: "what a dead life did stands in the way of the next one",
     },
   ]),
-  ...inFile("coordinator/simulation/inbox_delivery.ts", [
+  ...inFile("coordinator/simulator/world/inbox_delivery.ts", [
     {
       name: "inbox-one-more",
       find: "if (backlog >= this.#inboxMax) {",
@@ -180,7 +180,7 @@ export const RUN_MUTANTS: readonly Mutant[] = [
       why: "whoever has found its inbox filled never empties it",
     },
   ]),
-  ...inFile("coordinator/simulation/processes.ts", [
+  ...inFile("coordinator/simulator/world/processes.ts", [
     {
       name: "crash-not-restarted",
       find: "      if (!this.lives(robot)) this.begin(robot, nowUs);\n",

@@ -9,8 +9,11 @@ import {
   expectedShares,
 } from "../../../../coordinator/ui/recording/expected_course.ts";
 import { expectationOf } from "../../../../coordinator/ui/recording/run_facts.ts";
-import { DEFAULT_SCENARIO, type Scenario } from "../../../../coordinator/simulation/scenario.ts";
-import { simulate } from "../../../../coordinator/simulation/simulate.ts";
+import {
+  DEFAULT_SCENARIO,
+  type Scenario,
+} from "../../../../coordinator/simulator/world/scenario.ts";
+import { simulate } from "../../../../coordinator/simulator/world/simulate.ts";
 import type { Rule } from "../../../../robots/faults/plan.ts";
 import { seeds } from "../../../support/runs.ts";
 

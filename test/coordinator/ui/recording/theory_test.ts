@@ -16,7 +16,7 @@ import {
   spread,
   spreadLossy,
 } from "../../../../coordinator/ui/recording/theory.ts";
-import { simulateVector } from "../../../../coordinator/simulation/secret/vector.ts";
+import { simulateVector } from "../../../../coordinator/simulator/world/secret/vector.ts";
 import { type Exchange, EXCHANGES } from "../../../../robots/engine/robot.ts";
 import { type Random, randomBelow, seededRandom } from "../../../../robots/engine/random.ts";
 

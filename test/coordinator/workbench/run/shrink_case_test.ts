@@ -3,7 +3,10 @@
  */
 import { describe, expect, it } from "vitest";
 
-import { parseReplay, replayText } from "../../../../coordinator/experiment/replay_file.ts";
+import {
+  parseReplay,
+  replayText,
+} from "../../../../coordinator/simulator/experiment/replay_file.ts";
 import { TEST_REPLAY } from "../../../../coordinator/workbench/run/case_file.ts";
 import { badLinks, DEFAULT_PLAN, type TestPlan } from "../../../../coordinator/workbench/plan.ts";
 import { testInVirtualTime } from "../../../../coordinator/workbench/run/run_test.ts";

@@ -3,8 +3,8 @@
  * as the faults end.
  */
 import { describe, expect, test } from "vitest";
-import { SwarmRandom } from "../../../../coordinator/simulation/swarm_random.ts";
-import { drawRule } from "../../../../coordinator/simulation/swarm_rules.ts";
+import { SwarmRandom } from "../../../../coordinator/simulator/world/swarm_random.ts";
+import { drawRule } from "../../../../coordinator/simulator/world/swarm_rules.ts";
 import type { RobotId } from "../../../../robots/engine/ids.ts";
 import { KeyedRandom, randomBelow, seededRandom } from "../../../../robots/engine/random.ts";
 import { familyOf, type FaultPlan, RULE_KINDS } from "../../../../robots/faults/plan.ts";

@@ -2,15 +2,15 @@
  * The protocol as a system of the simulated world, where robots also die, pause and return.
  */
 import { expect, test } from "vitest";
-import { DEFAULT_SCENARIO } from "../../../../coordinator/simulation/scenario.ts";
-import { swarmScenario } from "../../../../coordinator/simulation/swarm.ts";
-import { simulateSystem } from "../../../../coordinator/simulation/system/simulate_system.ts";
+import { DEFAULT_SCENARIO } from "../../../../coordinator/simulator/world/scenario.ts";
+import { swarmScenario } from "../../../../coordinator/simulator/world/swarm.ts";
+import { simulateSystem } from "../../../../coordinator/simulator/world/system/simulate_system.ts";
 import type {
   Invariant,
   System,
   SystemNode,
   SystemSurroundings,
-} from "../../../../coordinator/simulation/system/system.ts";
+} from "../../../../coordinator/simulator/world/system/system.ts";
 import { robotId } from "../../../../robots/engine/ids.ts";
 import { randomBelow } from "../../../../robots/engine/random.ts";
 import { Endpoint } from "../../../../robots/transport/datagrams/endpoint.ts";

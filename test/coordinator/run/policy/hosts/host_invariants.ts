@@ -6,7 +6,10 @@
 import { ABANDONED_MS } from "../../../../../coordinator/run/policy/hosted_robots.ts";
 import { COMMAND_TIMEOUT_MS } from "../../../../../robots/redis/connect.ts";
 import { LEASE_MS } from "../../../../../coordinator/run/host/leases.ts";
-import type { Invariant, Occasion } from "../../../../../coordinator/simulation/system/system.ts";
+import type {
+  Invariant,
+  Occasion,
+} from "../../../../../coordinator/simulator/world/system/system.ts";
 import type { RobotId } from "../../../../../robots/engine/ids.ts";
 import { RedisNode } from "./redis_node.ts";
 import { type Operation, SimulatedHost } from "./simulated_host.ts";

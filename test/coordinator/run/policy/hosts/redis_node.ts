@@ -6,7 +6,7 @@
 import type {
   SystemNode,
   SystemSurroundings,
-} from "../../../../../coordinator/simulation/system/system.ts";
+} from "../../../../../coordinator/simulator/world/system/system.ts";
 import { SimulatedRedis } from "./simulated_redis.ts";
 
 type Method = Exclude<keyof SimulatedRedis, symbol>;

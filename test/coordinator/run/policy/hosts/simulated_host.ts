@@ -14,7 +14,7 @@ import { LEASE_MS, RENEW_MS } from "../../../../../coordinator/run/host/leases.t
 import type {
   SystemNode,
   SystemSurroundings,
-} from "../../../../../coordinator/simulation/system/system.ts";
+} from "../../../../../coordinator/simulator/world/system/system.ts";
 import type { RobotId } from "../../../../../robots/engine/ids.ts";
 import type { Cancel } from "../../../../../robots/engine/surroundings.ts";
 import type { Command, HostMessage } from "./redis_node.ts";

@@ -1,0 +1,120 @@
+/**
+ * Turns the steps of a simulated run into what the player in coordinator/ui/web reads.
+ *
+ * @module
+ */
+import { robotName } from "../../../robots/engine/ids.ts";
+import { isPartitionRule } from "../../../robots/faults/plan.ts";
+import { BlockWriter } from "../../ui/web/block_writer.ts";
+import type { Fate } from "../../ui/web/client/fates.ts";
+import type { Condition } from "../../ui/web/client/robots.ts";
+import type { RunBlock } from "../../ui/web/client/run.ts";
+import { PAYLOAD } from "../../ui/recording/event_recording.ts";
+import { ranges } from "../../ui/terminal/printable.ts";
+import type { Scenario } from "../world/scenario.ts";
+import type { Passed, Refused, SimulationStep } from "../world/step.ts";
+
+export class RunRecording {
+  readonly #scenario: Scenario;
+  readonly #emit: (block: RunBlock) => void;
+  readonly #writer = new BlockWriter();
+  readonly #conditions: Condition[];
+  readonly #known: number[];
+
+  /** @param emit Takes the blocks, the last one after {@linkcode end}. */
+  constructor(scenario: Scenario, emit: (block: RunBlock) => void) {
+    this.#scenario = scenario;
+    this.#emit = emit;
+    this.#conditions = Array.from({ length: scenario.robots }, () => "down");
+    this.#known = Array.from({ length: scenario.robots }, () => 0);
+  }
+
+  /** Bound, to be a simulation's recorder. */
+  readonly step = (step: SimulationStep): void => {
+    const atUs = Math.round(step.atMs * 1000);
+    switch (step.kind) {
+      case "life-began":
+        this.#change(atUs, step.robot, "up", step.knows?.length ?? 0);
+        break;
+      case "life-ended":
+        this.#change(atUs, step.robot, "down", 0);
+        break;
+      case "learned":
+        this.#change(atUs, step.robot, this.#conditions[step.robot]!, step.knows?.length ?? 0);
+        break;
+      case "done":
+      case "paused":
+        this.#change(atUs, step.robot, step.kind);
+        break;
+      case "resumed":
+        this.#change(atUs, step.robot, "up");
+        break;
+      case "wrote":
+        this.#change(atUs, step.robot, "winner");
+        break;
+      case "sent":
+      case "received":
+        this.#message(atUs, step.kind, step);
+        break;
+      case "lost":
+        this.#message(atUs, this.#isCut(step.rule) ? "cut" : "loss", step);
+        break;
+      case "rejected":
+      case "overflowed":
+        this.#message(atUs, "refused", step);
+        break;
+      case "refused":
+        // Told from the side of the receiver.
+        this.#message(atUs, "refused", { ...step, robot: step.peer, peer: step.robot });
+        break;
+      case "altered":
+        if (this.#duplicates(step.rule)) {
+          for (let copy = 0; copy < step.count; copy++) this.#message(atUs, "duplicated", step);
+        }
+        break;
+      default:
+    }
+    if (this.#writer.isFull) this.#emit(this.#writer.take());
+  };
+
+  end(): void {
+    this.#emit(this.#writer.take());
+  }
+
+  #change(atUs: number, robot: number, condition: Condition, known = this.#known[robot]!): void {
+    this.#conditions[robot] = condition;
+    this.#known[robot] = known;
+    this.#writer.robot(atUs, robot, condition, known);
+  }
+
+  #message(atUs: number, fate: Exclude<Fate, "under way">, step: Passed | Refused): void {
+    const { robot, peer } = step;
+    const [from, to] = fate === "received" ? [peer, robot] : [robot, peer];
+    this.#writer.message(atUs, fate, step.messageId, {
+      src: robotName(from),
+      dest: robotName(to),
+      body: () => bodyOf(step),
+    });
+  }
+
+  #isCut(rule: number): boolean {
+    return isPartitionRule(this.#scenario.plan.rules[rule]!);
+  }
+
+  #duplicates(rule: number): boolean {
+    const { kind } = this.#scenario.plan.rules[rule]!;
+    return kind === "duplicate" || kind === "replay" || kind === "echo";
+  }
+}
+
+/** A message as JSON, for the diagram and its search. */
+function bodyOf(step: Passed | Refused): string {
+  if (!("lamport" in step)) return JSON.stringify("content" in step ? step.content : null);
+  const { summary, update, wantsUpdate } = step;
+  const type = update !== undefined ? PAYLOAD : wantsUpdate ? "request" : "summary";
+  return JSON.stringify({
+    type,
+    ...(update !== undefined && { words: ranges(update) }),
+    ...(summary !== undefined && { knows: ranges(summary) }),
+  });
+}

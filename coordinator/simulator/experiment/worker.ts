@@ -1,0 +1,41 @@
+/**
+ * The program of a worker thread: simulates what it is asked for. A simulation never waits, so one
+ * thread can keep one core busy and the main one stays free for people.
+ *
+ * @module
+ */
+import { parentPort, workerData } from "node:worker_threads";
+import { TimingWheel } from "../world/timing_wheel.ts";
+import { loadSimulator } from "./load_simulator.ts";
+import { Tally } from "./tally.ts";
+import { scenarioOf, type Series } from "./series.ts";
+import { type Report, SIGNAL, type Task, type WorkerSettings } from "./task.ts";
+import { type Simulate, trial } from "./trial.ts";
+
+const { simulator, signals } = workerData as WorkerSettings;
+const shared = new Int32Array(signals);
+const program = await loadSimulator(simulator);
+/** One for all runs: a small run takes less time than the making of a wheel. */
+const wheel = new TimingWheel();
+const run: Simulate = (scenario, options) => program(scenario, { wheel, ...options });
+
+parentPort!.on("message", (task: Task) => {
+  const report: Report =
+    task.kind === "one"
+      ? { kind: "one", outcome: trial(task.scenario, run) }
+      : runSeeds(task.series, task.first, task.count);
+  parentPort!.postMessage(report, []);
+});
+
+function runSeeds(series: Series, first: number, count: number): Report {
+  const tally = new Tally();
+  let done = 0;
+  Atomics.store(shared, SIGNAL.done, 0);
+  while (done < count && Atomics.load(shared, SIGNAL.stop) === 0) {
+    const scenario = scenarioOf(series, first + done);
+    tally.add(scenario, trial(scenario, run));
+    done += 1;
+    Atomics.store(shared, SIGNAL.done, done);
+  }
+  return { kind: "seeds", done, tally: tally.toData() };
+}

@@ -1,0 +1,51 @@
+/**
+ * Right file: what is written is the secret, byte for byte, and only a robot that is done writes.
+ *
+ * @module
+ */
+import type { Checker, RobotView, Truth } from "./checker.ts";
+import { Findings } from "./findings.ts";
+import { robotName } from "../../../robots/engine/ids.ts";
+
+export class RightFile extends Findings implements Checker {
+  readonly #words: readonly Uint8Array[];
+  /** 1 for each robot that has reported "done" in this incarnation. */
+  readonly #done: Uint8Array;
+
+  constructor({ robots, words }: Truth) {
+    super("right_file");
+    this.#words = words;
+    this.#done = new Uint8Array(robots);
+  }
+
+  lifeBegan({ index }: RobotView): void {
+    this.#done[index] = 0;
+  }
+
+  done({ index }: RobotView): void {
+    this.#done[index] = 1;
+  }
+
+  wrote({ index }: RobotView, bytes: Uint8Array, atMs: number): void {
+    const name = robotName(index);
+    if (!this.#done[index]) {
+      this.report(atMs, index, `${name} must be done before it writes the file: was not`);
+    }
+    const fault = this.#faultOf(bytes);
+    if (fault === undefined) return;
+    this.report(atMs, index, `${name} must write the secret, byte for byte: ${fault}`);
+  }
+
+  /** How `bytes` differ from the secret. */
+  #faultOf(bytes: Uint8Array): string | undefined {
+    let at = 0;
+    for (const [index, word] of this.#words.entries()) {
+      for (const byte of word) {
+        if (at === bytes.length) return `the file ends in word ${index}, after ${at} bytes`;
+        if (bytes[at] !== byte) return `byte ${at} of the file, in word ${index}, is wrong`;
+        at += 1;
+      }
+    }
+    return at < bytes.length ? `the file has ${bytes.length} bytes instead of ${at}` : undefined;
+  }
+}

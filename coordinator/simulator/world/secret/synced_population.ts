@@ -1,0 +1,141 @@
+/**
+ * Robots of the secret that find out what another one lacks with a strategy of reconcile/, instead of telling
+ * it which words they know.
+ *
+ * @module
+ */
+import { GSet } from "../../../../robots/crdt/g_set.ts";
+import type { Origin, RobotId } from "../../../../robots/engine/ids.ts";
+import type { Message } from "../../../../robots/engine/message.ts";
+import type { MergeOutcome, Progress } from "../../../../robots/engine/replica.ts";
+import { Robot } from "../../../../robots/engine/robot.ts";
+import { StateReplica } from "../../../../robots/engine/state_replica.ts";
+import { ENTRIES } from "../../../../robots/reconcile/entry_transfer.ts";
+import { LAST } from "../../../../robots/reconcile/full_state.ts";
+import { STRATEGY_CODES, type StrategyName } from "../../../../robots/reconcile/strategy.ts";
+import type { SecretReplica, Word } from "../../../../robots/secret/secret_replica.ts";
+import type { RobotView } from "../../invariants/checker.ts";
+import type { Population } from "../population.ts";
+import type { Scenario } from "../scenario.ts";
+import type { MessageContent } from "../step.ts";
+import { SecretPopulation } from "./population.ts";
+
+/** Words as elements of a set. What is in the set is known to the replica, which everybody else looks at. */
+class SyncedReplica extends StateReplica<GSet> {
+  readonly #known: SecretReplica;
+  readonly #words: ReadonlyMap<string, Word>;
+
+  constructor(known: SecretReplica, words: ReadonlyMap<string, Word>, strategy: StrategyName) {
+    super(new GSet(), { strategy });
+    this.#known = known;
+    this.#words = words;
+    for (const [text, { index }] of words) if (known.known.has(index)) this.state.add(text);
+  }
+
+  override merge(update: Uint8Array, source: Origin, nowMs: number): MergeOutcome<Uint8Array> {
+    const outcome = super.merge(update, source, nowMs);
+    if (outcome.kind === "applied") {
+      const all = [...this.state.elements()].map((text) => this.#words.get(text)!);
+      this.#known.merge(all, source);
+    }
+    return outcome;
+  }
+
+  override progress(): Progress {
+    return this.#known.progress();
+  }
+}
+
+type SyncedRobot = Robot<undefined, Uint8Array>;
+
+export class SyncedPopulation implements Population<undefined, Uint8Array, RobotView> {
+  /** Who they are, what they were dealt and what they know. */
+  readonly secret: SecretPopulation;
+  readonly #scenario: Scenario;
+  readonly #strategy: StrategyName;
+  readonly #words: ReadonlyMap<string, Word>;
+  readonly #robots: (SyncedRobot | undefined)[] = [];
+
+  constructor(scenario: Scenario, strategy: StrategyName) {
+    this.secret = new SecretPopulation(scenario);
+    this.#scenario = scenario;
+    this.#strategy = strategy;
+    const decoder = new TextDecoder();
+    this.#words = new Map(
+      this.secret.words.map((value, index) => [decoder.decode(value), { index, value }]),
+    );
+  }
+
+  get size(): number {
+    return this.secret.size;
+  }
+
+  get ids(): readonly RobotId[] {
+    return this.secret.ids;
+  }
+
+  get keys(): Int32Array {
+    return this.secret.keys;
+  }
+
+  get boots(): Int32Array {
+    return this.secret.boots;
+  }
+
+  robot(index: number): SyncedRobot | undefined {
+    return this.#robots[index];
+  }
+
+  glance(index: number): number {
+    return this.secret.glance(index);
+  }
+
+  look(index: number): number {
+    return this.secret.look(index);
+  }
+
+  livedMs(index: number, nowUs: number): number {
+    return this.secret.livedMs(index, nowUs);
+  }
+
+  begin(index: number, nowUs: number, nowMs: number): void {
+    this.secret.begin(index, nowUs, nowMs);
+    const { fanout, quietMs } = this.#scenario;
+    const [id, boot] = [this.ids[index]!, this.boots[index]!];
+    const replica = new SyncedReplica(this.secret.replica(index), this.#words, this.#strategy);
+    const robot = new Robot({ id, boot, replica, fanout, quietMs, nowMs });
+    robot.setPeers(this.secret.roster);
+    this.#robots[index] = robot;
+  }
+
+  end(index: number): void {
+    this.secret.end(index);
+    this.#robots[index] = undefined;
+  }
+
+  mayForget(index: number): boolean {
+    return this.secret.mayForget(index);
+  }
+
+  forget(index: number): void {
+    this.secret.forget(index);
+  }
+
+  knows(index: number): number[] {
+    return this.secret.knows(index);
+  }
+
+  view(index: number, clockMs: () => number): RobotView {
+    return this.secret.view(index, clockMs);
+  }
+
+  carriesWords({ update }: Message<undefined, Uint8Array>): boolean {
+    const [strategy, kind] = update ?? [];
+    return kind === ENTRIES || (strategy === STRATEGY_CODES.full_state && kind === LAST);
+  }
+
+  contentOf(message: Message<undefined, Uint8Array>): MessageContent {
+    const type = this.carriesWords(message) ? "words" : "question";
+    return { content: { type, bytes: message.update?.length ?? 0 } };
+  }
+}

@@ -1,0 +1,66 @@
+/**
+ * Goal: the player is told what became of every message and every robot of a simulated run.
+ */
+import { expect, it } from "vitest";
+
+import { factsOf } from "../../../../coordinator/ui/recording/run_facts.ts";
+import { RunRecording } from "../../../../coordinator/simulator/experiment/run_recording.ts";
+import {
+  DEFAULT_SCENARIO,
+  type Scenario,
+} from "../../../../coordinator/simulator/world/scenario.ts";
+import { simulate } from "../../../../coordinator/simulator/world/simulate.ts";
+import type { SimulationStep } from "../../../../coordinator/simulator/world/step.ts";
+import { Run } from "../../../../coordinator/ui/web/client/run.ts";
+
+it("counts as the simulator does, whatever goes wrong", () => {
+  const scenario: Scenario = {
+    ...DEFAULT_SCENARIO,
+    inboxMax: 1,
+    faultsMs: 1500,
+    convergenceRoundsMax: 100,
+    plan: {
+      rules: [
+        { kind: "loss", rate: 0.1 },
+        { kind: "duplicate", rate: 0.2, copies: 2 },
+        { kind: "corrupt", rate: 0.2 },
+        { kind: "saturate", rate: 0.1 },
+        { kind: "partition", groups: [["r1", "r2"]], afterMs: 200, untilMs: 600 },
+        { kind: "crash", everyMs: 300, downMs: 200 },
+        { kind: "pause", everyMs: 400, forMs: 150 },
+      ],
+    },
+  };
+  const steps = new Map<string, number>();
+  const count = (name: string): number => steps.get(name) ?? 0;
+  const note = (step: SimulationStep): void => {
+    const isCut = step.kind === "lost" && step.rule === 4;
+    const name = isCut ? "cut" : step.kind;
+    steps.set(name, count(name) + 1);
+  };
+  let run: Run | undefined;
+  const recording = new RunRecording(scenario, (block) => run!.add(block));
+  run = new Run(factsOf(scenario, 2000));
+  const { messages, virtualMs } = simulate(scenario, {
+    recorder: (step) => {
+      note(step);
+      recording.step(step);
+    },
+  });
+  recording.end();
+  run.messages.end(virtualMs / 1000);
+  const fates = Map.groupBy(run.messages.ways.listed(), ({ fate }) => fate);
+  const ended = (fate: Parameters<typeof fates.get>[0]): number => fates.get(fate)?.length ?? 0;
+  expect(run.messages.sentS).toHaveLength(messages);
+  expect(ended("received")).toBe(count("received"));
+  expect(ended("loss")).toBe(count("lost"));
+  expect(ended("cut")).toBe(count("cut"));
+  expect(ended("refused")).toBe(count("refused") + count("rejected") + count("overflowed"));
+  for (const fate of ["received", "loss", "cut", "refused"] as const) {
+    expect(ended(fate)).toBeGreaterThan(0);
+  }
+  const outages = Map.groupBy(run.robots.outages, ({ condition }) => condition);
+  expect(outages.get("down")).toHaveLength(count("life-ended"));
+  expect(outages.get("paused")).toHaveLength(count("paused"));
+  expect(run.robots.completeAt(virtualMs / 1000)).toBe(scenario.robots);
+});

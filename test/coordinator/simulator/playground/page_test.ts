@@ -1,0 +1,167 @@
+/**
+ * Goal: docs/playground.html works from disk in a real browser, and what it shows is what `hearsay sim` does
+ * with the command that stands on it.
+ */
+import { execFile } from "node:child_process";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+import { promisify } from "node:util";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+
+import {
+  type Chromium,
+  openWatched,
+  startChromium,
+  type WatchedPage,
+} from "../../../../docs/chromium.ts";
+import { eventually } from "../../../support/eventually.ts";
+
+const ROOT = join(import.meta.dirname, "../../../..");
+const PAGE = pathToFileURL(join(ROOT, "docs/playground.html")).href;
+
+interface SimReport {
+  readonly traceHash: string;
+  readonly messages: number;
+  readonly violations: readonly unknown[];
+}
+
+let browser: Chromium;
+beforeAll(async () => {
+  browser = await startChromium();
+});
+afterAll(() => browser.close());
+
+async function open(settings: string): Promise<WatchedPage> {
+  const watched = await openWatched(browser);
+  await watched.page.goto(`${PAGE}#${settings}`);
+  await eventually(async () => /\w{16}/.test((await watched.page.textContent("#trace")) ?? ""));
+  return watched;
+}
+
+/** Runs the command as somebody who has copied it. */
+async function inTerminal(command: string): Promise<SimReport> {
+  const line = command.replace(/^npx hearsay/, '"$NODE" bin/hearsay.mjs');
+  const env = { ...process.env, NODE: process.execPath };
+  const options = { cwd: ROOT, env };
+  const { stdout } = await promisify(execFile)("sh", ["-c", `${line} --json`], options);
+  return JSON.parse(stdout) as SimReport;
+}
+
+describe("the playground", () => {
+  it.each([
+    "seed=7",
+    "seed=it's&robots=20&words=9&fanout=2&exchange=pull&loss=30&duplicate=20&delayMs=35",
+    "robots=12&words=3&cut=100-700&kill=r3:150-400&kill=r9:200-&exchange=push&delayMs=0",
+    "robots=300&words=2&seed=3&loss=10",
+    "robots=20&words=20&finding=merkle&loss=10&cut=100-400",
+  ])("shows the run that its command makes: %s", async (settings) => {
+    const { page, errors } = await open(settings);
+    const command = (await page.textContent("#command"))!;
+    const report = await inTerminal(command);
+    expect(await page.textContent("#trace")).toBe(`trace ${report.traceHash}`);
+    const [, messages] = /; ([\d,]+) messages/.exec((await page.textContent("#window"))!)!;
+    expect(Number(messages!.replace(",", ""))).toBe(report.messages);
+    expect(report.violations).toEqual([]);
+    expect(errors).toEqual([]);
+  });
+
+  it("begins with one robot that knows the word, and ends with all", async () => {
+    const { page, errors } = await open("robots=10&lesson=1");
+    await page.click("#play");
+    await page.keyboard.press("Home");
+    await eventually(async () => (await page.textContent("#rings")) === "1 of 10 know the word");
+    await page.keyboard.press("End");
+    await eventually(async () => (await page.textContent("#rings")) === "10 of 10 know the word");
+    expect(errors).toEqual([]);
+  });
+
+  it("tells what is in a message that one clicks", async () => {
+    // Two robots face each other, so what they say passes the middle of the ring.
+    const { page, errors } = await open("robots=2&delayMs=100");
+    await page.click("#play");
+    await page.keyboard.press("Home");
+    await page.keyboard.press("PageDown");
+    await eventually(async () => {
+      await page.keyboard.press("ArrowRight");
+      await page.click("#rings canvas");
+      return /^r\d to r\d, received after \d+\.\d ms: \{.*"words"/.test(
+        (await page.textContent("#about"))!,
+      );
+    });
+    expect(errors).toEqual([]);
+  });
+
+  it("keeps what has happened when somebody cuts the network now", async () => {
+    const { page } = await open("robots=20&delayMs=20");
+    await page.click("#play");
+    await page.keyboard.press("PageDown");
+    const before = await page.textContent("#trace");
+    await page.click("#cut");
+    await eventually(async () => (await page.textContent("#trace")) !== before);
+    expect(await page.evaluate("location.hash")).toMatch(/&cut=\d+-$/);
+    expect(await page.textContent("#cut")).toBe("Heal the cut");
+    await page.keyboard.press("PageDown");
+    await page.click("#cut");
+    expect(await page.evaluate("location.hash")).toMatch(/&cut=\d+-\d+$/);
+    await page.click("#undo");
+    await eventually(async () => (await page.textContent("#trace")) === before);
+  });
+
+  it("stands still while somebody explains, and forgets a cut that is taken back at once", async () => {
+    const { page } = await open("robots=20");
+    await page.click("#play");
+    const shown = await page.textContent("#seconds");
+    const before = await page.textContent("#trace");
+    await page.click("#cut");
+    await eventually(async () => (await page.textContent("#trace")) !== before);
+    await page.click("#cut");
+    expect(await page.evaluate("location.hash")).not.toContain("cut");
+    await eventually(async () => (await page.textContent("#trace")) === before);
+    expect(await page.textContent("#seconds")).toBe(shown);
+  });
+
+  it("has the lesson, the ring and the buttons on the screen of a phone together", async () => {
+    const viewport = { width: 375, height: 812 };
+    const { page, errors } = await openWatched(browser, { viewport });
+    await page.goto(PAGE);
+    await page.click("#step-next");
+    await page.click("#step-next");
+    await eventually(async () => /of 20 know/.test((await page.textContent("#rings"))!));
+    const hidden = `["#step-title", "#step-next", "#rings canvas", "#cut", "#kill"].filter((each) => {
+      const { top, bottom } = document.querySelector(each).getBoundingClientRect();
+      return top < 0 || bottom > innerHeight;
+    })`;
+    expect(await page.evaluate(hidden)).toEqual([]);
+    expect(errors).toEqual([]);
+  });
+
+  it("tells of a robot in the run in which somebody looks at it", async () => {
+    const { page, errors } = await open("seed=2&exchange=all");
+    await page.click("#play");
+    await page.keyboard.press("Home");
+    for (let round = 0; round < 3; round++) await page.keyboard.press("PageDown");
+    const told: (string | null)[] = [];
+    for (const ring of [1, 3]) {
+      await page.evaluate(`document.querySelector("#rings > :nth-child(${ring}) canvas").focus()`);
+      await page.keyboard.press("ArrowDown");
+      await page.keyboard.press("ArrowUp");
+      told.push(await page.textContent("#about"));
+    }
+    expect(told).toEqual([
+      "push: r10 is up and knows 0 of 1 words.",
+      "push-pull: r10 is up and knows 1 of 1 words.",
+    ]);
+    expect(errors).toEqual([]);
+  });
+
+  it("says that a large run takes a while, and leaves it for the next link", async () => {
+    const { page, errors } = await openWatched(browser);
+    await page.goto(`${PAGE}#robots=1000&words=100&finding=all&loss=50`);
+    await eventually(async () => (await page.textContent("#status")) === "Simulating…");
+    expect(await page.textContent("#trace")).toBe("");
+    await page.evaluate(`location.hash = "robots=7"`);
+    await eventually(async () => /of 7 know/.test((await page.textContent("#rings"))!));
+    expect(await page.textContent("#status")).toBe("");
+    expect(errors).toEqual([]);
+  });
+});
