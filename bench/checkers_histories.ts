@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Completion, HistoryEvent, Json } from "../coordinator/checkers/history.ts";
+import type { Completion, HistoryEvent, Json } from "../coordinator/workbench/checkers/history.ts";
 import { type Random, randomBelow, seededRandom } from "../robots/engine/random.ts";
 
 const CLIENTS = 10;

@@ -4,11 +4,11 @@
  *
  * @module
  */
-import type { HistoryEvent, Verdict } from "../coordinator/checkers/history.ts";
-import { checkLinearizability } from "../coordinator/checkers/linearizability.ts";
-import { casRegister } from "../coordinator/checkers/register_model.ts";
-import { checkListAppend } from "../coordinator/checkers/transactions/list_append.ts";
-import { checkRwRegister } from "../coordinator/checkers/transactions/rw_register.ts";
+import type { HistoryEvent, Verdict } from "../coordinator/workbench/checkers/history.ts";
+import { checkLinearizability } from "../coordinator/workbench/checkers/linearizability/linearizability.ts";
+import { casRegister } from "../coordinator/workbench/checkers/register_model.ts";
+import { checkListAppend } from "../coordinator/workbench/checkers/transactions/list_append.ts";
+import { checkRwRegister } from "../coordinator/workbench/checkers/transactions/rw_register.ts";
 import {
   databaseHistory,
   type DatabaseShape,

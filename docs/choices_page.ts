@@ -4,8 +4,8 @@
  * @module
  */
 import { planOfRow } from "../coordinator/cli/glomers_plan.ts";
-import { rowsNamed } from "../coordinator/glomers/rows.ts";
-import { seedResult } from "../coordinator/glomers/challenge_result.ts";
+import { rowsNamed } from "../coordinator/workbench/challenges/rows.ts";
+import { seedResult } from "../coordinator/workbench/challenges/challenge_result.ts";
 import type { Delivery, TestPlan, TopologyName } from "../coordinator/workbench/plan.ts";
 import type { TestOutcome } from "../coordinator/workbench/record/record.ts";
 import { testInVirtualTime } from "../coordinator/workbench/run/run_test.ts";

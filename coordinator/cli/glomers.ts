@@ -4,7 +4,7 @@
  * @module
  */
 import { Command, Option } from "commander";
-import { ROWS } from "../glomers/rows.ts";
+import { ROWS } from "../workbench/challenges/rows.ts";
 import { FAULT_KINDS } from "../workbench/plan.ts";
 import type { GlomersFlags } from "./glomers_report.ts";
 import { jsonOption } from "./shared_options.ts";

@@ -6,9 +6,13 @@
 import { Console } from "node:console";
 import { join } from "node:path";
 import type { NamedProgram } from "../../robots/glomers/programs.ts";
-import { faultsOf } from "../glomers/fault_scenario.ts";
-import type { Challenge } from "../glomers/challenge.ts";
-import { seedResult, type SeedResult, type ChallengeResult } from "../glomers/challenge_result.ts";
+import { faultsOf } from "../workbench/challenges/fault_scenario.ts";
+import type { Challenge } from "../workbench/challenges/challenge.ts";
+import {
+  seedResult,
+  type SeedResult,
+  type ChallengeResult,
+} from "../workbench/challenges/challenge_result.ts";
 import type { ProgressView } from "../ui/terminal/progress.ts";
 import { RECOVERY_MS } from "../workbench/run/conduct.ts";
 import { testInVirtualTime } from "../workbench/run/run_test.ts";

@@ -4,8 +4,8 @@
  *
  * @module
  */
-import { harder, type FaultScenario } from "../glomers/fault_scenario.ts";
-import type { Challenge } from "../glomers/challenge.ts";
+import { harder, type FaultScenario } from "../workbench/challenges/fault_scenario.ts";
+import type { Challenge } from "../workbench/challenges/challenge.ts";
 import type { Delivery, TestPlan } from "../workbench/plan.ts";
 import { testCommand } from "./test.ts";
 import { planOf, type TestFlags } from "./test_request.ts";

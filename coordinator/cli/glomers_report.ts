@@ -9,8 +9,8 @@ import {
   verdictOf,
   verdictOfAll,
   worstFigures,
-} from "../glomers/challenge_result.ts";
-import type { Challenge } from "../glomers/challenge.ts";
+} from "../workbench/challenges/challenge_result.ts";
+import type { Challenge } from "../workbench/challenges/challenge.ts";
 import { counted, percent } from "../../robots/engine/format.ts";
 import { clipped, figure, msOf } from "../workbench/words.ts";
 import type { RowRequest } from "./glomers_plan.ts";

@@ -4,9 +4,9 @@
  * @module
  */
 import { PROGRAMS } from "../../robots/glomers/programs.ts";
-import { maelstromCommand } from "../glomers/maelstrom.ts";
-import { ROWS, rowsNamed } from "../glomers/rows.ts";
-import { verdictOfAll } from "../glomers/challenge_result.ts";
+import { maelstromCommand } from "../workbench/challenges/maelstrom.ts";
+import { ROWS, rowsNamed } from "../workbench/challenges/rows.ts";
+import { verdictOfAll } from "../workbench/challenges/challenge_result.ts";
 import { progressOn } from "../ui/terminal/progress.ts";
 import { hasColour } from "../ui/terminal/terminal.ts";
 import { failureReport } from "../workbench/report/failure_report.ts";

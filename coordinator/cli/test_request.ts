@@ -6,7 +6,11 @@
 import { readFileSync } from "node:fs";
 import { realpath } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { type ConsistencyModel, MODELS, modelNamed } from "../checkers/transactions/models.ts";
+import {
+  type ConsistencyModel,
+  MODELS,
+  modelNamed,
+} from "../workbench/checkers/transactions/models.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
 import { listed } from "../../robots/engine/format.ts";
 import { flawForNodes } from "../workbench/network/node_rules.ts";

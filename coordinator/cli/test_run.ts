@@ -9,7 +9,7 @@ import type { NodeProgram } from "../../robots/node/node.ts";
 import { counted } from "../../robots/engine/format.ts";
 import { progressOn, type ProgressView } from "../ui/terminal/progress.ts";
 import { hasColour } from "../ui/terminal/terminal.ts";
-import type { Verdict } from "../checkers/history.ts";
+import type { Verdict } from "../workbench/checkers/history.ts";
 import { lookUpIn, MessageLog } from "../workbench/record/message_log.ts";
 import { commandOf } from "../workbench/page/plan_flags.ts";
 import type { TestPlan } from "../workbench/plan.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import { stringifyJson } from "../../robots/engine/json.ts";
-import { type Verdict, worst } from "../checkers/history.ts";
+import { type Verdict, worst } from "../workbench/checkers/history.ts";
 import { messagesPerOperation } from "../workbench/record/net_tally.ts";
 import type { TestOutcome } from "../workbench/record/record.ts";
 import type { Kept } from "./test_one.ts";

@@ -5,8 +5,8 @@
  * @module
  */
 import { type FaultPlan, NO_FAULTS, type Rule } from "../../robots/faults/plan.ts";
-import type { Judgement } from "../checkers/history.ts";
-import type { ConsistencyModel } from "../checkers/transactions/models.ts";
+import type { Judgement } from "./checkers/history.ts";
+import type { ConsistencyModel } from "./checkers/transactions/models.ts";
 import type { Expectation } from "./expectation.ts";
 
 export const WORKLOADS = [

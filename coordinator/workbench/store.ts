@@ -9,7 +9,7 @@ import { mkdir, readdir, readFile, rename, stat, symlink, writeFile } from "node
 import { dirname, join, relative, resolve } from "node:path";
 import { parseJson } from "../../robots/engine/json.ts";
 import { makeFolders } from "../../robots/storage/make_folders.ts";
-import type { Verdict } from "../checkers/history.ts";
+import type { Verdict } from "./checkers/history.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
 import type { TestPlan } from "./plan.ts";
 

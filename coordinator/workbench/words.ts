@@ -5,8 +5,8 @@
  */
 import { stringifyJson } from "../../robots/engine/json.ts";
 import { ERROR_CODES } from "../../robots/node/message.ts";
-import type { Json } from "../checkers/history.ts";
-import { isList } from "../checkers/json_values.ts";
+import type { Json } from "./checkers/history.ts";
+import { isList } from "./checkers/json_values.ts";
 import { clipText, plainText } from "../ui/terminal/text.ts";
 import { secondsOf } from "./clock/clock.ts";
 import type { TooLate } from "./record/record.ts";

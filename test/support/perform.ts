@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Json } from "../../coordinator/checkers/history.ts";
+import type { Json } from "../../coordinator/workbench/checkers/history.ts";
 import type { Invocation, Client, Done, Worker } from "../../coordinator/workbench/workload.ts";
 import type { Body } from "../../robots/node/message.ts";
 import type { Content } from "../../robots/node/node.ts";

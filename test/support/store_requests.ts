@@ -4,7 +4,7 @@
  * @module
  */
 import * as fc from "fast-check";
-import type { Json } from "../../coordinator/checkers/history.ts";
+import type { Json } from "../../coordinator/workbench/checkers/history.ts";
 import type { Body, Message } from "../../robots/node/message.ts";
 
 /** Alike in JavaScript or as text, and all different as JSON. */

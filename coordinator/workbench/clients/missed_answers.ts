@@ -6,7 +6,7 @@
  */
 import { stringifyJson } from "../../../robots/engine/json.ts";
 import type { Message } from "../../../robots/node/message.ts";
-import type { Json } from "../../checkers/history.ts";
+import type { Json } from "../checkers/history.ts";
 import { clipped, clippedJson } from "../words.ts";
 
 /** Of each node: one that never gives a right answer says as many as it is asked. */

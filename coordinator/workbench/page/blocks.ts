@@ -6,7 +6,7 @@
  * @module
  */
 import { stringifyJson } from "../../../robots/engine/json.ts";
-import type { HistoryEvent, Json, Operation } from "../../checkers/history.ts";
+import type { HistoryEvent, Json, Operation } from "../checkers/history.ts";
 import type { FaultSpan } from "../record/fault_spans.ts";
 import type { MessageEvent } from "../record/record.ts";
 import { pack } from "../../ui/web/report_page.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Operation } from "../../checkers/history.ts";
+import type { Operation } from "../checkers/history.ts";
 import { drawFaults, faultKeys, faultLanes } from "./fault_lanes.ts";
 import type { FaultSpan } from "../record/fault_spans.ts";
 import { type Html, html, markup } from "../../ui/web/html.ts";

@@ -6,7 +6,7 @@
  */
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
-import { operationsOf } from "../../checkers/history.ts";
+import { operationsOf } from "../checkers/history.ts";
 import type { MessageEvent, TestOutcome } from "../record/record.ts";
 import { conditionBlock, messageBlocks, operationBlocks } from "./blocks.ts";
 import { latencyChart, lineChart, LOG_MS, NO_CHART } from "./chart.ts";

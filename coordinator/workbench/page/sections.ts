@@ -4,7 +4,7 @@
  * @module
  */
 import { stringifyJson } from "../../../robots/engine/json.ts";
-import type { Json, Operation, Verdict } from "../../checkers/history.ts";
+import type { Json, Operation, Verdict } from "../checkers/history.ts";
 import type { NetCounts, TestOutcome } from "../record/record.ts";
 import { complaintsList } from "./complaints.ts";
 import type { FaultSpan } from "../record/fault_spans.ts";

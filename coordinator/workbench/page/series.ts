@@ -3,8 +3,8 @@
  *
  * @module
  */
-import type { Completion, Operation } from "../../checkers/history.ts";
-import { type Quantiles, quantiles } from "../../checkers/latency.ts";
+import type { Completion, Operation } from "../checkers/history.ts";
+import { type Quantiles, quantiles } from "../checkers/latency.ts";
 
 /** Windows in one picture: enough to see a fault of a few seconds, wide enough to hold some operations. */
 const WINDOWS = 60;

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Json, Operation } from "../../checkers/history.ts";
+import type { Json, Operation } from "../checkers/history.ts";
 import { isClient } from "../record/net_tally.ts";
 import type { MessageEvent, RunRecord } from "../record/record.ts";
 import { holds } from "./failure_path.ts";

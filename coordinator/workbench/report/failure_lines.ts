@@ -4,9 +4,9 @@
  *
  * @module
  */
-import type { Json, Operation, Verdict } from "../../checkers/history.ts";
-import { operationsOf } from "../../checkers/history.ts";
-import { identityOf, isList } from "../../checkers/json_values.ts";
+import type { Json, Operation, Verdict } from "../checkers/history.ts";
+import { operationsOf } from "../checkers/history.ts";
+import { identityOf, isList } from "../checkers/json_values.ts";
 import type { MessageEvent, RunRecord, TestOutcome } from "../record/record.ts";
 import { counterLines } from "./failure_counter.ts";
 import { pathOf } from "./failure_path.ts";

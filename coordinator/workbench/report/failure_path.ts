@@ -9,8 +9,8 @@
  * @module
  */
 import { stringifyJson } from "../../../robots/engine/json.ts";
-import type { Json } from "../../checkers/history.ts";
-import { identityOf, isList, isRecord } from "../../checkers/json_values.ts";
+import type { Json } from "../checkers/history.ts";
+import { identityOf, isList, isRecord } from "../checkers/json_values.ts";
 import type { EnvelopeLossReason } from "../network/envelope.ts";
 import { isClient } from "../record/net_tally.ts";
 import type { MessageEvent } from "../record/record.ts";

@@ -3,8 +3,8 @@
  *
  * @module
  */
-import type { Json, Operation } from "../../checkers/history.ts";
-import { identityOf, isList } from "../../checkers/json_values.ts";
+import type { Json, Operation } from "../checkers/history.ts";
+import { identityOf, isList } from "../checkers/json_values.ts";
 import { clippedJson } from "../words.ts";
 import { secondsOf } from "../clock/clock.ts";
 import { listed, times } from "../../../robots/engine/format.ts";

@@ -10,7 +10,7 @@
  *
  * @module
  */
-import type { Operation } from "../../checkers/history.ts";
+import type { Operation } from "../checkers/history.ts";
 
 /** As wide as most terminals, or nearly. */
 export const PICTURE_COLUMNS = 100;

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { isRecord } from "../../checkers/json_values.ts";
+import { isRecord } from "../checkers/json_values.ts";
 import { describeRule } from "../../../robots/faults/describe.ts";
 import { toldExpectation } from "../expectation.ts";
 import { nemesisSchedule } from "../network/fault_schedule.ts";

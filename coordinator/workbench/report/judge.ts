@@ -4,16 +4,16 @@
  *
  * @module
  */
-import { availability } from "../../checkers/availability.ts";
-import type { AvailabilityResult } from "../../checkers/availability.ts";
-import type { HistoryEvent, Json, Verdict } from "../../checkers/history.ts";
-import { worst } from "../../checkers/history.ts";
-import { latencies } from "../../checkers/latency.ts";
-import { stats } from "../../checkers/stats.ts";
-import type { Stats } from "../../checkers/stats.ts";
+import { availability } from "../checkers/availability.ts";
+import type { AvailabilityResult } from "../checkers/availability.ts";
+import type { HistoryEvent, Json, Verdict } from "../checkers/history.ts";
+import { worst } from "../checkers/history.ts";
+import { latencies } from "../checkers/latency.ts";
+import { stats } from "../checkers/stats.ts";
+import type { Stats } from "../checkers/stats.ts";
 import { evaluate, toldExpectation } from "../expectation.ts";
 import type { ExpectationResult } from "../expectation.ts";
-import { isRecord } from "../../checkers/json_values.ts";
+import { isRecord } from "../checkers/json_values.ts";
 import { metricsOf } from "./metrics.ts";
 import { toldAnswer } from "../clients/missed_answers.ts";
 import { INTERRUPTED } from "../record/record.ts";

@@ -3,13 +3,13 @@
  *
  * @module
  */
-import type { AvailabilityResult } from "../../checkers/availability.ts";
-import type { HistoryEvent, Json } from "../../checkers/history.ts";
-import { operationsOf } from "../../checkers/history.ts";
-import { isRecord } from "../../checkers/json_values.ts";
-import { quantiles } from "../../checkers/latency.ts";
-import type { Quantiles } from "../../checkers/latency.ts";
-import type { Stats } from "../../checkers/stats.ts";
+import type { AvailabilityResult } from "../checkers/availability.ts";
+import type { HistoryEvent, Json } from "../checkers/history.ts";
+import { operationsOf } from "../checkers/history.ts";
+import { isRecord } from "../checkers/json_values.ts";
+import { quantiles } from "../checkers/latency.ts";
+import type { Quantiles } from "../checkers/latency.ts";
+import type { Stats } from "../checkers/stats.ts";
 import { NS_PER_MS, NS_PER_S } from "../clock/clock.ts";
 import { POINTS, SIDES, WORKLOAD } from "../expectation.ts";
 import type { Metrics, NET_FIGURES } from "../expectation.ts";

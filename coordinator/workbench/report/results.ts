@@ -3,10 +3,10 @@
  *
  * @module
  */
-import type { Json, Verdict } from "../../checkers/history.ts";
-import { isRecord } from "../../checkers/json_values.ts";
-import type { Latencies } from "../../checkers/latency.ts";
-import type { OutcomeCounts, Stats } from "../../checkers/stats.ts";
+import type { Json, Verdict } from "../checkers/history.ts";
+import { isRecord } from "../checkers/json_values.ts";
+import type { Latencies } from "../checkers/latency.ts";
+import type { OutcomeCounts, Stats } from "../checkers/stats.ts";
 import type { ExpectationResult } from "../expectation.ts";
 import { messagesPerOperation } from "../record/net_tally.ts";
 import type { NetCounts, NetStats, RunRecord, TestOutcome } from "../record/record.ts";

@@ -6,8 +6,8 @@
 import { z } from "zod";
 import { isObject } from "../../../robots/engine/json.ts";
 import { planSchema } from "../../../robots/faults/plan_schema.ts";
-import type { Json } from "../../checkers/history.ts";
-import { MODELS } from "../../checkers/transactions/models.ts";
+import type { Json } from "../checkers/history.ts";
+import { MODELS } from "../checkers/transactions/models.ts";
 import { replayFormat } from "../../simulator/experiment/replay_file.ts";
 import {
   badLinks,

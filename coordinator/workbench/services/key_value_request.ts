@@ -12,8 +12,8 @@
 import { quote } from "../../../robots/engine/format.ts";
 import type { Message } from "../../../robots/node/message.ts";
 import type { Content } from "../../../robots/node/node.ts";
-import type { Json } from "../../checkers/history.ts";
-import { identityOf, same } from "../../checkers/json_values.ts";
+import type { Json } from "../checkers/history.ts";
+import { identityOf, same } from "../checkers/json_values.ts";
 import { errorContent } from "./service.ts";
 
 /** Equal for equal keys. */

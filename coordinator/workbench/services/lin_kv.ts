@@ -6,7 +6,7 @@
  */
 import type { Message } from "../../../robots/node/message.ts";
 import type { Content } from "../../../robots/node/node.ts";
-import type { Json } from "../../checkers/history.ts";
+import type { Json } from "../checkers/history.ts";
 import { type Key, keyValueRequest } from "./key_value_request.ts";
 import type { Service } from "./service.ts";
 

@@ -15,7 +15,7 @@
 import { type Random, randomBelow } from "../../../robots/engine/random.ts";
 import type { Message } from "../../../robots/node/message.ts";
 import type { Content } from "../../../robots/node/node.ts";
-import type { Json } from "../../checkers/history.ts";
+import type { Json } from "../checkers/history.ts";
 import { type Key, keyValueRequest } from "./key_value_request.ts";
 import type { Service } from "./service.ts";
 

@@ -6,7 +6,7 @@
  */
 import { isWhole, type JsonNumber, stringifyJson } from "../../../robots/engine/json.ts";
 import type { Body } from "../../../robots/node/message.ts";
-import type { Json } from "../../checkers/history.ts";
+import type { Json } from "../checkers/history.ts";
 import { MalformedAnswer } from "../workload.ts";
 import { quote } from "../../../robots/engine/format.ts";
 

@@ -10,8 +10,8 @@ import {
   type CounterError,
   type CounterErrorKind,
   type Range,
-} from "../../checkers/counter.ts";
-import type { HistoryEvent, Json, Judgement } from "../../checkers/history.ts";
+} from "../checkers/counter.ts";
+import type { HistoryEvent, Json, Judgement } from "../checkers/history.ts";
 import type { TestPlan } from "../plan.ts";
 import type { Client, Anomaly, OperationGenerator, Workload, WorkloadResult } from "../workload.ts";
 import { checkAnswer, whole } from "./answer.ts";

@@ -4,8 +4,8 @@
  * @module
  */
 import { randomBelow } from "../../../robots/engine/random.ts";
-import { echo as checkEcho, type EchoError } from "../../checkers/echo.ts";
-import type { HistoryEvent, Judgement } from "../../checkers/history.ts";
+import { echo as checkEcho, type EchoError } from "../checkers/echo.ts";
+import type { HistoryEvent, Judgement } from "../checkers/history.ts";
 import type { TestPlan } from "../plan.ts";
 import { CLIENT_TIMEOUT_MS } from "../clients/clients.ts";
 import { errorInWords } from "../words.ts";

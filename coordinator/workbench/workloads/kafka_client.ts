@@ -6,8 +6,8 @@
 import { greater, type JsonNumber, successor } from "../../../robots/engine/json.ts";
 import type { Body } from "../../../robots/node/message.ts";
 import type { Content } from "../../../robots/node/node.ts";
-import type { Json, Judgement } from "../../checkers/history.ts";
-import { isList } from "../../checkers/json_values.ts";
+import type { Json, Judgement } from "../checkers/history.ts";
+import { isList } from "../checkers/json_values.ts";
 import type { Invocation, Client, ClientProtocol } from "../workload.ts";
 import { anything, checkAnswer, list, pair, record, whole } from "./answer.ts";
 import { raise } from "./kafka_offsets.ts";

@@ -5,8 +5,8 @@
  * @module
  */
 import type { JsonNumber } from "../../../robots/engine/json.ts";
-import type { HistoryEvent, Json } from "../../checkers/history.ts";
-import { isList } from "../../checkers/json_values.ts";
+import type { HistoryEvent, Json } from "../checkers/history.ts";
+import { isList } from "../checkers/json_values.ts";
 import { raiseAll, toldOffsets } from "./kafka_offsets.ts";
 
 export interface Lag {

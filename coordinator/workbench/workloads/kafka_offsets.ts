@@ -4,8 +4,8 @@
  * @module
  */
 import { greater, isNumber, type JsonNumber } from "../../../robots/engine/json.ts";
-import type { HistoryEvent, Json } from "../../checkers/history.ts";
-import { isList, isRecord } from "../../checkers/json_values.ts";
+import type { HistoryEvent, Json } from "../checkers/history.ts";
+import { isList, isRecord } from "../checkers/json_values.ts";
 
 /** Key -> the greatest offset. */
 export type ClientOffsets = ReadonlyMap<string, JsonNumber>;

@@ -4,8 +4,8 @@
  * @module
  */
 import { isNumber, type JsonNumber } from "../../../robots/engine/json.ts";
-import type { HistoryEvent, Json } from "../../checkers/history.ts";
-import type { LogFinding } from "../../checkers/kafka_findings.ts";
+import type { HistoryEvent, Json } from "../checkers/history.ts";
+import type { LogFinding } from "../checkers/kafka/findings.ts";
 import { whoAndWhen } from "./words.ts";
 import { quote } from "../../../robots/engine/format.ts";
 

@@ -8,12 +8,12 @@ import { randomBelow } from "../../../robots/engine/random.ts";
 import type { Random } from "../../../robots/engine/random.ts";
 import { stringifyJson } from "../../../robots/engine/json.ts";
 import { errorName, ERROR_CODES } from "../../../robots/node/message.ts";
-import type { HistoryEvent, Json } from "../../checkers/history.ts";
-import { isList } from "../../checkers/json_values.ts";
-import { checkLinearizability } from "../../checkers/linearizability.ts";
-import type { KeyResult } from "../../checkers/linearizability.ts";
-import type { OperationNote } from "../../checkers/linearizability_report.ts";
-import { casRegister } from "../../checkers/register_model.ts";
+import type { HistoryEvent, Json } from "../checkers/history.ts";
+import { isList } from "../checkers/json_values.ts";
+import { checkLinearizability } from "../checkers/linearizability/linearizability.ts";
+import type { KeyResult } from "../checkers/linearizability/linearizability.ts";
+import type { OperationNote } from "../checkers/linearizability/report.ts";
+import { casRegister } from "../checkers/register_model.ts";
 import type { TestPlan } from "../plan.ts";
 import type {
   Invocation,

@@ -10,10 +10,10 @@ import {
   type Judgement,
   type Operation,
   operationsOf,
-} from "../../checkers/history.ts";
-import { isList, same } from "../../checkers/json_values.ts";
-import { type ElementTimeline, setFull, type SetFullResult } from "../../checkers/set_full.ts";
-import type { SetBreach, SetBreachKind } from "../../checkers/set_full_strict.ts";
+} from "../checkers/history.ts";
+import { isList, same } from "../checkers/json_values.ts";
+import { type ElementTimeline, setFull, type SetFullResult } from "../checkers/set_full.ts";
+import type { SetBreach, SetBreachKind } from "../checkers/set_full_strict.ts";
 import type { Anomaly, WorkloadResult } from "../workload.ts";
 import { COMPLAINTS_MAX, eventOf, eventsOf, judged, keyOf, someOf } from "./verdicts.ts";
 import { processes, whoAndWhen } from "./words.ts";

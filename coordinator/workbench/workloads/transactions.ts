@@ -7,12 +7,12 @@
 import { randomBelow } from "../../../robots/engine/random.ts";
 import type { Random } from "../../../robots/engine/random.ts";
 import { stringifyJson } from "../../../robots/engine/json.ts";
-import { operationsOf } from "../../checkers/history.ts";
-import type { HistoryEvent, Json, Judgement } from "../../checkers/history.ts";
-import { isList, same } from "../../checkers/json_values.ts";
-import type { AnomalyCase, TransactionsResult } from "../../checkers/transactions/findings.ts";
-import { ruledOutBy } from "../../checkers/transactions/models.ts";
-import type { ConsistencyModel } from "../../checkers/transactions/models.ts";
+import { operationsOf } from "../checkers/history.ts";
+import type { HistoryEvent, Json, Judgement } from "../checkers/history.ts";
+import { isList, same } from "../checkers/json_values.ts";
+import type { AnomalyCase, TransactionsResult } from "../checkers/transactions/findings.ts";
+import { ruledOutBy } from "../checkers/transactions/models.ts";
+import type { ConsistencyModel } from "../checkers/transactions/models.ts";
 import type { TestPlan } from "../plan.ts";
 import type {
   Invocation,

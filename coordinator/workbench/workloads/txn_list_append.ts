@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { checkListAppend } from "../../checkers/transactions/list_append.ts";
+import { checkListAppend } from "../checkers/transactions/list_append.ts";
 import type { TestPlan } from "../plan.ts";
 import type { Workload } from "../workload.ts";
 import {

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { checkRwRegister } from "../../checkers/transactions/rw_register.ts";
+import { checkRwRegister } from "../checkers/transactions/rw_register.ts";
 import type { TestPlan } from "../plan.ts";
 import type { Workload } from "../workload.ts";
 import {

@@ -3,8 +3,8 @@
  *
  * @module
  */
-import type { HistoryEvent, Judgement } from "../../checkers/history.ts";
-import { type DuplicatedId, uniqueIds as checkUniqueIds } from "../../checkers/unique_ids.ts";
+import type { HistoryEvent, Judgement } from "../checkers/history.ts";
+import { type DuplicatedId, uniqueIds as checkUniqueIds } from "../checkers/unique_ids.ts";
 import type { TestPlan } from "../plan.ts";
 import type { Client, Anomaly, Workload, WorkloadResult } from "../workload.ts";
 import { anything, checkAnswer } from "./answer.ts";

@@ -5,8 +5,8 @@
  * @module
  */
 import { stringifyJson } from "../../../robots/engine/json.ts";
-import type { HistoryEvent, Json } from "../../checkers/history.ts";
-import { isList, isRecord } from "../../checkers/json_values.ts";
+import type { HistoryEvent, Json } from "../checkers/history.ts";
+import { isList, isRecord } from "../checkers/json_values.ts";
 import type { Anomaly, WorkloadResult } from "../workload.ts";
 
 /** Complaints of each anomaly: who has read these knows what is wrong. All are counted. */

@@ -4,7 +4,7 @@
  * @module
  */
 import { listed } from "../../../robots/engine/format.ts";
-import type { HistoryEvent } from "../../checkers/history.ts";
+import type { HistoryEvent } from "../checkers/history.ts";
 import { secondsOf } from "../clock/clock.ts";
 
 /** Names in a list; the others are counted. */

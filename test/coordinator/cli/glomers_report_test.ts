@@ -8,8 +8,11 @@ import { beforeEach, describe, expect, it, vi } from "vitest";
 
 import type { SeededFlags } from "../../../coordinator/cli/glomers_report.ts";
 import { goingOn, repeating, reportGlomers } from "../../../coordinator/cli/glomers_report.ts";
-import { rowsNamed } from "../../../coordinator/glomers/rows.ts";
-import type { SeedResult, ChallengeResult } from "../../../coordinator/glomers/challenge_result.ts";
+import { rowsNamed } from "../../../coordinator/workbench/challenges/rows.ts";
+import type {
+  SeedResult,
+  ChallengeResult,
+} from "../../../coordinator/workbench/challenges/challenge_result.ts";
 
 const FLAGS: SeededFlags = {
   seeds: 1,

@@ -9,8 +9,8 @@ import { describe, expect, it } from "vitest";
 
 import type { GlomersFlags, SeededFlags } from "../../../coordinator/cli/glomers_report.ts";
 import { Matrix, type Programs } from "../../../coordinator/cli/glomers_matrix.ts";
-import type { Challenge } from "../../../coordinator/glomers/challenge.ts";
-import type { ChallengeResult } from "../../../coordinator/glomers/challenge_result.ts";
+import type { Challenge } from "../../../coordinator/workbench/challenges/challenge.ts";
+import type { ChallengeResult } from "../../../coordinator/workbench/challenges/challenge_result.ts";
 import type { RobotProgress } from "../../../coordinator/ui/terminal/progress.ts";
 import { named } from "../../../robots/glomers/programs.ts";
 import type { NodeProgram } from "../../../robots/node/node.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { HistoryEvent, Json } from "../../../coordinator/checkers/history.ts";
+import type { HistoryEvent, Json } from "../../../coordinator/workbench/checkers/history.ts";
 import { NS_PER_MS } from "../../../coordinator/workbench/clock/clock.ts";
 import type { EnvelopeLossReason } from "../../../coordinator/workbench/network/envelope.ts";
 import { DEFAULT_PLAN, type TestPlan } from "../../../coordinator/workbench/plan.ts";

@@ -5,7 +5,7 @@
  */
 import { readdirSync, readFileSync } from "node:fs";
 import { gunzipSync } from "node:zlib";
-import type { HistoryEvent } from "../../../coordinator/checkers/history.ts";
+import type { HistoryEvent } from "../../../coordinator/workbench/checkers/history.ts";
 
 export interface RecordedRun {
   readonly name: string;

@@ -15,7 +15,7 @@ import { View, ticks } from "../../../../coordinator/ui/web/client/view.ts";
 import { messageBlocks, TEXT_MAX } from "../../../../coordinator/workbench/page/blocks.ts";
 import { renderPage } from "../../../../coordinator/workbench/page/page.ts";
 import { start } from "../../../../coordinator/workbench/page/client/main.ts";
-import type { Json } from "../../../../coordinator/checkers/history.ts";
+import type { Json } from "../../../../coordinator/workbench/checkers/history.ts";
 import type { MessageEvent } from "../../../../coordinator/workbench/record/record.ts";
 import { type FakeBrowser, FakeElement, openPage } from "./browser.ts";
 import { event, HISTORY, outcomeOf } from "./outcome.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { HistoryEvent, Json } from "../../../../coordinator/checkers/history.ts";
+import type { HistoryEvent, Json } from "../../../../coordinator/workbench/checkers/history.ts";
 import { DEFAULT_PLAN } from "../../../../coordinator/workbench/plan.ts";
 import type { MessageEvent, TestOutcome } from "../../../../coordinator/workbench/record/record.ts";
 

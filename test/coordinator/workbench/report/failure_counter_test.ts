@@ -1,6 +1,6 @@
 /** @module */
 import { expect, test } from "vitest";
-import type { HistoryEvent, Json } from "../../../../coordinator/checkers/history.ts";
+import type { HistoryEvent, Json } from "../../../../coordinator/workbench/checkers/history.ts";
 import { judge } from "../../../../coordinator/workbench/report/judge.ts";
 import type { MessageEvent, RunRecord } from "../../../../coordinator/workbench/record/record.ts";
 import { reportLines } from "../../../../coordinator/workbench/report/failure_lines.ts";

@@ -1,6 +1,6 @@
 /** @module */
 import { expect, test } from "vitest";
-import type { Json } from "../../../../coordinator/checkers/history.ts";
+import type { Json } from "../../../../coordinator/workbench/checkers/history.ts";
 import type { EnvelopeLossReason } from "../../../../coordinator/workbench/network/envelope.ts";
 import type { MessageEvent } from "../../../../coordinator/workbench/record/record.ts";
 import { pathOf } from "../../../../coordinator/workbench/report/failure_path.ts";

@@ -1,8 +1,11 @@
 /** @module */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import type { HistoryEvent, Operation } from "../../../../coordinator/checkers/history.ts";
-import { operationsOf } from "../../../../coordinator/checkers/history.ts";
+import type {
+  HistoryEvent,
+  Operation,
+} from "../../../../coordinator/workbench/checkers/history.ts";
+import { operationsOf } from "../../../../coordinator/workbench/checkers/history.ts";
 import {
   type DrawnPicture,
   picture,

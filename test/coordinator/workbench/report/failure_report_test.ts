@@ -1,7 +1,7 @@
 /** @module */
 import { stripVTControlCharacters } from "node:util";
 import { describe, expect, test } from "vitest";
-import type { Json } from "../../../../coordinator/checkers/history.ts";
+import type { Json } from "../../../../coordinator/workbench/checkers/history.ts";
 import { parseExpectations } from "../../../../coordinator/workbench/expectation.ts";
 import { badLinks } from "../../../../coordinator/workbench/plan.ts";
 import { judge } from "../../../../coordinator/workbench/report/judge.ts";

@@ -1,7 +1,7 @@
 /** @module */
 import { expect, test } from "vitest";
-import { availability } from "../../../../coordinator/checkers/availability.ts";
-import { stats } from "../../../../coordinator/checkers/stats.ts";
+import { availability } from "../../../../coordinator/workbench/checkers/availability.ts";
+import { stats } from "../../../../coordinator/workbench/checkers/stats.ts";
 import { METRICS } from "../../../../coordinator/workbench/expectation.ts";
 import { metricsOf } from "../../../../coordinator/workbench/report/metrics.ts";
 import { operation, QUIET } from "../hand_made.ts";

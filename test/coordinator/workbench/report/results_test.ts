@@ -1,7 +1,7 @@
 /** @module */
 import { describe, expect, test } from "vitest";
-import { availability } from "../../../../coordinator/checkers/availability.ts";
-import { setFull } from "../../../../coordinator/checkers/set_full.ts";
+import { availability } from "../../../../coordinator/workbench/checkers/availability.ts";
+import { setFull } from "../../../../coordinator/workbench/checkers/set_full.ts";
 import { asFloat32 } from "../../../../coordinator/workbench/report/results.ts";
 import { judge } from "../../../../coordinator/workbench/report/judge.ts";
 import type { NetCounts } from "../../../../coordinator/workbench/record/record.ts";

@@ -4,7 +4,7 @@
  */
 import { describe, expect, it } from "vitest";
 
-import type { HistoryEvent } from "../../../../coordinator/checkers/history.ts";
+import type { HistoryEvent } from "../../../../coordinator/workbench/checkers/history.ts";
 import type { Script } from "../../../../coordinator/workbench/run/conduct.ts";
 import { badLinks, DEFAULT_PLAN, type TestPlan } from "../../../../coordinator/workbench/plan.ts";
 import { type Tested, testInVirtualTime } from "../../../../coordinator/workbench/run/run_test.ts";

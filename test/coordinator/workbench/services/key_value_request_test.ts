@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import type { Json } from "../../../../coordinator/checkers/history.ts";
+import type { Json } from "../../../../coordinator/workbench/checkers/history.ts";
 import { keyValueRequest } from "../../../../coordinator/workbench/services/key_value_request.ts";
 import type { KeyValueStep } from "../../../../coordinator/workbench/services/key_value_request.ts";
 import type { Body } from "../../../../robots/node/message.ts";

@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import type { Json } from "../../../../coordinator/checkers/history.ts";
+import type { Json } from "../../../../coordinator/workbench/checkers/history.ts";
 import { keyValueRequest } from "../../../../coordinator/workbench/services/key_value_request.ts";
 import type { Key } from "../../../../coordinator/workbench/services/key_value_request.ts";
 import { LwwKv } from "../../../../coordinator/workbench/services/lww_kv.ts";

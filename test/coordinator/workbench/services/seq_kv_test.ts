@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import type { Json } from "../../../../coordinator/checkers/history.ts";
+import type { Json } from "../../../../coordinator/workbench/checkers/history.ts";
 import {
   CLIENTS_MAX,
   SeqKv,

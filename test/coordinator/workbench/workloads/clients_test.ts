@@ -5,7 +5,7 @@
  * @module
  */
 import { describe, expect, test } from "vitest";
-import type { Json } from "../../../../coordinator/checkers/history.ts";
+import type { Json } from "../../../../coordinator/workbench/checkers/history.ts";
 import { DEFAULT_PLAN } from "../../../../coordinator/workbench/plan.ts";
 import type { WorkloadMaker } from "../../../../coordinator/workbench/workload.ts";
 import { MalformedAnswer } from "../../../../coordinator/workbench/workload.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import { expect, test } from "vitest";
-import type { HistoryEvent, Json } from "../../../../coordinator/checkers/history.ts";
+import type { HistoryEvent, Json } from "../../../../coordinator/workbench/checkers/history.ts";
 import { DEFAULT_PLAN } from "../../../../coordinator/workbench/plan.ts";
 import type { WorkloadMaker } from "../../../../coordinator/workbench/workload.ts";
 import { broadcast } from "../../../../coordinator/workbench/workloads/broadcast.ts";
@@ -13,7 +13,7 @@ import { echo } from "../../../../coordinator/workbench/workloads/echo.ts";
 import { gSet } from "../../../../coordinator/workbench/workloads/g_set.ts";
 import { uniqueIds } from "../../../../coordinator/workbench/workloads/unique_ids.ts";
 import { COMPLAINTS_MAX } from "../../../../coordinator/workbench/workloads/verdicts.ts";
-import { done } from "../../checkers/oracle.ts";
+import { done } from "../checkers/oracle.ts";
 
 const compat = (maker: WorkloadMaker, history: readonly HistoryEvent[]) =>
   maker(DEFAULT_PLAN).check(history);

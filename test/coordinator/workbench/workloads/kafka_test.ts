@@ -5,13 +5,17 @@
  */
 import { describe, expect, test } from "vitest";
 import type { Content } from "../../../../robots/node/node.ts";
-import type { HistoryEvent, Json, Judgement } from "../../../../coordinator/checkers/history.ts";
+import type {
+  HistoryEvent,
+  Json,
+  Judgement,
+} from "../../../../coordinator/workbench/checkers/history.ts";
 import { DEFAULT_PLAN } from "../../../../coordinator/workbench/plan.ts";
 import type { TestPlan } from "../../../../coordinator/workbench/plan.ts";
 import { MalformedAnswer } from "../../../../coordinator/workbench/workload.ts";
 import { kafka } from "../../../../coordinator/workbench/workloads/kafka.ts";
 import { COMPLAINTS_MAX } from "../../../../coordinator/workbench/workloads/verdicts.ts";
-import { done } from "../../checkers/oracle.ts";
+import { done } from "../checkers/oracle.ts";
 import { perform, workerOf } from "../../../support/perform.ts";
 import { play } from "./play.ts";
 import type { PlainNode } from "./play.ts";

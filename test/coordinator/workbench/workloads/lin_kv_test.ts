@@ -6,14 +6,14 @@
 import { describe, expect, test } from "vitest";
 import type { Content } from "../../../../robots/node/node.ts";
 import { seededRandom } from "../../../../robots/engine/random.ts";
-import type { Json, Judgement } from "../../../../coordinator/checkers/history.ts";
+import type { Json, Judgement } from "../../../../coordinator/workbench/checkers/history.ts";
 import { DEFAULT_PLAN } from "../../../../coordinator/workbench/plan.ts";
 import type { TestPlan } from "../../../../coordinator/workbench/plan.ts";
 import { MalformedAnswer } from "../../../../coordinator/workbench/workload.ts";
 import type { Invocation } from "../../../../coordinator/workbench/workload.ts";
 import { linKv } from "../../../../coordinator/workbench/workloads/lin_kv.ts";
 import { perform, workerOf } from "../../../support/perform.ts";
-import { done } from "../../checkers/oracle.ts";
+import { done } from "../checkers/oracle.ts";
 import { play, Refused } from "./play.ts";
 import type { PlainNode } from "./play.ts";
 import { runsOf } from "./recorded.ts";

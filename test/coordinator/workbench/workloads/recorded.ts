@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Json } from "../../../../coordinator/checkers/history.ts";
+import type { Json } from "../../../../coordinator/workbench/checkers/history.ts";
 import { recordedRuns } from "../oracle_runs.ts";
 import type { RecordedRun } from "../oracle_runs.ts";
 

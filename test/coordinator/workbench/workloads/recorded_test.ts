@@ -5,8 +5,8 @@
  * @module
  */
 import { describe, expect, test } from "vitest";
-import type { HistoryEvent, Json } from "../../../../coordinator/checkers/history.ts";
-import { canonical } from "../../../../coordinator/checkers/json_values.ts";
+import type { HistoryEvent, Json } from "../../../../coordinator/workbench/checkers/history.ts";
+import { canonical } from "../../../../coordinator/workbench/checkers/json_values.ts";
 import { DEFAULT_PLAN } from "../../../../coordinator/workbench/plan.ts";
 import type { WorkloadMaker } from "../../../../coordinator/workbench/workload.ts";
 import { broadcast } from "../../../../coordinator/workbench/workloads/broadcast.ts";
@@ -14,7 +14,7 @@ import { gCounter, pnCounter } from "../../../../coordinator/workbench/workloads
 import { echo } from "../../../../coordinator/workbench/workloads/echo.ts";
 import { gSet } from "../../../../coordinator/workbench/workloads/g_set.ts";
 import { uniqueIds } from "../../../../coordinator/workbench/workloads/unique_ids.ts";
-import { casesOf } from "../../checkers/oracle.ts";
+import { casesOf } from "../checkers/oracle.ts";
 import { recordedRuns } from "../oracle_runs.ts";
 
 type Results = { readonly [key: string]: Json };

@@ -5,8 +5,8 @@
  * @module
  */
 import { describe, expect, test } from "vitest";
-import type { HistoryEvent, Json } from "../../../../coordinator/checkers/history.ts";
-import type { ConsistencyModel } from "../../../../coordinator/checkers/transactions/models.ts";
+import type { HistoryEvent, Json } from "../../../../coordinator/workbench/checkers/history.ts";
+import type { ConsistencyModel } from "../../../../coordinator/workbench/checkers/transactions/models.ts";
 import { DEFAULT_PLAN } from "../../../../coordinator/workbench/plan.ts";
 import type { TestPlan } from "../../../../coordinator/workbench/plan.ts";
 import type { WorkloadMaker } from "../../../../coordinator/workbench/workload.ts";

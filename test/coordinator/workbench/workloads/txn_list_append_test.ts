@@ -4,12 +4,12 @@
  * @module
  */
 import { describe, expect, test } from "vitest";
-import type { Json, Judgement } from "../../../../coordinator/checkers/history.ts";
-import type { ConsistencyModel } from "../../../../coordinator/checkers/transactions/models.ts";
+import type { Json, Judgement } from "../../../../coordinator/workbench/checkers/history.ts";
+import type { ConsistencyModel } from "../../../../coordinator/workbench/checkers/transactions/models.ts";
 import { DEFAULT_PLAN } from "../../../../coordinator/workbench/plan.ts";
 import { MalformedAnswer } from "../../../../coordinator/workbench/workload.ts";
 import { txnListAppend } from "../../../../coordinator/workbench/workloads/txn_list_append.ts";
-import { done } from "../../checkers/oracle.ts";
+import { done } from "../checkers/oracle.ts";
 import { perform, workerOf } from "../../../support/perform.ts";
 import type { PlainNode } from "./play.ts";
 import { testOperations, testRecorded } from "./transaction_runs.ts";

@@ -4,14 +4,14 @@
  * @module
  */
 import { describe, expect, test } from "vitest";
-import type { Json, Judgement } from "../../../../coordinator/checkers/history.ts";
-import type { ConsistencyModel } from "../../../../coordinator/checkers/transactions/models.ts";
+import type { Json, Judgement } from "../../../../coordinator/workbench/checkers/history.ts";
+import type { ConsistencyModel } from "../../../../coordinator/workbench/checkers/transactions/models.ts";
 import { DEFAULT_PLAN } from "../../../../coordinator/workbench/plan.ts";
 import type { TestPlan } from "../../../../coordinator/workbench/plan.ts";
 import { MalformedAnswer } from "../../../../coordinator/workbench/workload.ts";
 import { txnRwRegister } from "../../../../coordinator/workbench/workloads/txn_rw_register.ts";
 import { perform, workerOf } from "../../../support/perform.ts";
-import { done } from "../../checkers/oracle.ts";
+import { done } from "../checkers/oracle.ts";
 import type { PlainNode } from "./play.ts";
 import { testOperations, testRecorded } from "./transaction_runs.ts";
 import type { Step } from "./transaction_runs.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { isList } from "../../../../coordinator/checkers/json_values.ts";
+import { isList } from "../../../../coordinator/workbench/checkers/json_values.ts";
 import { NS_PER_MS } from "../../../../coordinator/workbench/clock/clock.ts";
 import type { Script } from "../../../../coordinator/workbench/run/conduct.ts";
 import type { FaultEvent } from "../../../../coordinator/workbench/network/fault_schedule.ts";

@@ -3,7 +3,7 @@
  */
 import { describe, expect, it } from "vitest";
 
-import type { Judgement } from "../../../../coordinator/checkers/history.ts";
+import type { Judgement } from "../../../../coordinator/workbench/checkers/history.ts";
 import txnListAppend, { Lists } from "../../../../robots/glomers/txn/list_append.ts";
 import { readyNode } from "../../node/fixture.ts";
 import { answered, EVERYTHING, nodes, trial } from "../raft/raft_trial.ts";

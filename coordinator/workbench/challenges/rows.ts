@@ -1,0 +1,191 @@
+/**
+ * The matrix: the thirteen rows of the reference with its own commands (https://fly.io/dist-sys/), and
+ * what goes beyond them. Data only.
+ *
+ * @module
+ */
+import { UserError } from "../../../robots/platform/user_error.ts";
+import { HARDSHIPS, type SurvivedFault, type Challenge } from "./challenge.ts";
+
+/** For nodes that must answer every request, so none may be down. */
+const LINKS: readonly SurvivedFault[] = ["partition", "one-way", "loss", "duplicate"];
+
+/** Of nodes that keep nothing on their disks: a death may take along what was acknowledged last. */
+const ALL_BUT_KILL: readonly SurvivedFault[] = HARDSHIPS.filter((hardship) => hardship !== "kill");
+
+const EFFICIENT = "-w broadcast --node-count 25 --time-limit 20 --rate 100 --latency 100";
+const KAFKA = "-w kafka --concurrency 2n --time-limit 20 --rate 1000";
+const TXN = "-w txn-rw-register --time-limit 20 --rate 1000 --concurrency 2n";
+
+export const ROWS: readonly Challenge[] = [
+  {
+    id: "1",
+    title: "echo",
+    program: "echo",
+    flags: "-w echo --node-count 1 --time-limit 10",
+    survives: LINKS,
+  },
+  {
+    id: "2",
+    title: "unique ids",
+    program: "unique-ids",
+    flags:
+      "-w unique-ids --time-limit 30 --rate 1000 --node-count 3 --availability total --nemesis partition",
+  },
+  {
+    id: "3a",
+    title: "broadcast, one node",
+    program: "broadcast",
+    flags: "-w broadcast --node-count 1 --time-limit 20 --rate 10",
+  },
+  {
+    id: "3b",
+    title: "broadcast, five nodes",
+    program: "broadcast",
+    flags: "-w broadcast --node-count 5 --time-limit 20 --rate 10",
+  },
+  {
+    id: "3c",
+    title: "broadcast, partitions",
+    program: "broadcast",
+    flags: "-w broadcast --node-count 5 --time-limit 20 --rate 10 --nemesis partition",
+  },
+  {
+    id: "3d",
+    title: "broadcast, efficient I",
+    program: "broadcast-hub",
+    args: ["--epoch-ms", "440", "--slack-ms", "25"],
+    exactArgs: ["--epoch-ms", "409", "--answer-ms", "10"],
+    flags: EFFICIENT,
+    target: "servers.msgs-per-op<=0.95,p50<400,max<600",
+  },
+  {
+    id: "3e",
+    title: "broadcast, efficient II",
+    program: "broadcast-hub",
+    args: ["--epoch-ms", "1700", "--slack-ms", "20"],
+    exactArgs: ["--epoch-ms", "1600", "--answer-ms", "10"],
+    flags: EFFICIENT,
+    target: "servers.msgs-per-op<=0.32,p50<1000,max<2000",
+  },
+  {
+    id: "4",
+    title: "counter on seq-kv",
+    program: "g-counter-seq-kv",
+    flags: "-w g-counter --node-count 3 --rate 100 --time-limit 20 --nemesis partition",
+  },
+  {
+    id: "4-crdt",
+    title: "counter that gossips",
+    program: "g-counter",
+    flags: "-w g-counter --node-count 3 --rate 100 --time-limit 20 --nemesis partition",
+  },
+  {
+    id: "5a",
+    title: "log, one node",
+    program: "kafka-single",
+    flags: `${KAFKA} --node-count 1`,
+    survives: ALL_BUT_KILL,
+  },
+  {
+    id: "5b",
+    title: "log on lin-kv",
+    program: "kafka-lin-kv",
+    flags: `${KAFKA} --node-count 2`,
+  },
+  {
+    id: "5c",
+    title: "log, efficient",
+    program: "kafka-lanes",
+    flags: `${KAFKA} --node-count 2`,
+    target: "servers.msgs-per-op<=0.1",
+    survives: ALL_BUT_KILL,
+  },
+  {
+    id: "5c-all",
+    title: "log, efficient, two copies",
+    program: "kafka-lanes",
+    args: ["--ack", "all"],
+    flags: `${KAFKA} --node-count 2`,
+    target: "servers.msgs-per-op<=0.3",
+  },
+  {
+    id: "6a",
+    title: "transactions, one node",
+    program: "txn-single",
+    flags: `${TXN} --node-count 1 --consistency-models read-uncommitted --availability total`,
+    survives: ALL_BUT_KILL,
+  },
+  {
+    id: "6b",
+    title: "read uncommitted",
+    program: "txn-read-uncommitted",
+    flags: `${TXN} --node-count 2 --consistency-models read-uncommitted`,
+    survives: ALL_BUT_KILL,
+  },
+  {
+    id: "6b-total",
+    title: "read uncommitted, available",
+    program: "txn-read-uncommitted",
+    flags: `${TXN} --node-count 2 --consistency-models read-uncommitted --availability total --nemesis partition`,
+    survives: ALL_BUT_KILL,
+  },
+  {
+    id: "6c",
+    title: "read committed, available",
+    program: "txn-read-committed",
+    flags: `${TXN} --node-count 2 --consistency-models read-committed --availability total --nemesis partition`,
+    survives: ALL_BUT_KILL,
+  },
+  {
+    id: "g-set",
+    title: "set that gossips",
+    program: "g-set",
+    flags: "-w g-set --node-count 5 --time-limit 20 --rate 100 --nemesis partition",
+  },
+  {
+    id: "pn-counter",
+    title: "counter, both ways",
+    program: "pn-counter",
+    flags: "-w pn-counter --node-count 5 --time-limit 20 --rate 100 --nemesis partition",
+  },
+  {
+    id: "lin-kv",
+    title: "registers on Raft",
+    program: "lin-kv-raft",
+    flags:
+      "-w lin-kv --node-count 3 --concurrency 4n --time-limit 20 --rate 30 --nemesis partition",
+  },
+  {
+    id: "txn-list-append",
+    title: "strict-serializable lists",
+    program: "txn-list-append",
+    flags:
+      "-w txn-list-append --node-count 3 --concurrency 4n --time-limit 20 --rate 100 --nemesis partition",
+  },
+];
+
+/**
+ * The rows that patterns name, in the order of the matrix: `3d`, or `3*` for all that begin so.
+ *
+ * @throws UserError (exit 2) for a pattern that names none.
+ */
+export function rowsNamed(patterns: readonly string[]): Challenge[] {
+  const tests = patterns.map((pattern) => {
+    const matches = matcherOf(pattern);
+    if (ROWS.some(({ id }) => matches(id))) return matches;
+    const all = ROWS.map(({ id }) => id).join(", ");
+    throw new UserError(
+      `cannot find row "${pattern}" because it must be one of ${all}, or like 3*`,
+      2,
+    );
+  });
+  return ROWS.filter(({ id }) => tests.some((matches) => matches(id)));
+}
+
+/** `*` stands for any text, everything else for itself. */
+function matcherOf(pattern: string): (id: string) => boolean {
+  const parts = pattern.split("*").map((part) => part.replaceAll(/[^\w]/g, String.raw`\$&`));
+  const form = new RegExp(`^${parts.join(".*")}$`);
+  return (id) => form.test(id);
+}

@@ -1,0 +1,86 @@
+/**
+ * Goal: judged strictly, transactions over registers are strict-serializable when there is such an order,
+ * and of those of one step only when the registers are linearizable, as another checker of ours has it.
+ */
+import { describe, expect, it } from "vitest";
+
+import type { HistoryEvent } from "../../../../../coordinator/workbench/checkers/history.ts";
+import { checkLinearizability } from "../../../../../coordinator/workbench/checkers/linearizability/linearizability.ts";
+import { casRegister } from "../../../../../coordinator/workbench/checkers/register_model.ts";
+import { checkRwRegister } from "../../../../../coordinator/workbench/checkers/transactions/rw_register.ts";
+import { oracle } from "./oracle.ts";
+import { hasSerialOrder } from "./serial_order.ts";
+import { seededRandom } from "../../../../../robots/engine/random.ts";
+import type { Random } from "../../../../../robots/engine/random.ts";
+
+/** A register whose reads are sometimes old, as clients saw it who may wait for an answer. */
+function register(random: Random, stale: number): HistoryEvent[] {
+  const history: HistoryEvent[] = [];
+  const states: (number | null)[] = [null];
+  const open = new Map<number, () => HistoryEvent>();
+  const clients = Array.from({ length: 3 }, (_, client) => client);
+  for (let step = 0; step < 40; step++) {
+    const at = Math.floor(random() * clients.length);
+    const process = clients[at]!;
+    const end = open.get(process);
+    const event = (type: HistoryEvent["type"], f: string, value: number | null): HistoryEvent => ({
+      process,
+      type,
+      f: "txn",
+      value: [[f, "x", value]],
+    });
+    if (end !== undefined) {
+      open.delete(process);
+      history.push(end());
+    } else if (random() < 0.5) {
+      history.push(event("invoke", "w", step));
+      // It happens when it is asked for or when it is answered; now and then nobody knows.
+      const late = random() < 0.5;
+      if (!late) states.push(step);
+      const isLost = random() < 0.1;
+      if (isLost) clients[at] = process + 3;
+      open.set(process, () => {
+        if (late && !isLost) states.push(step);
+        return event(isLost ? "info" : "ok", "w", step);
+      });
+      if (isLost) history.push(open.get(process)!());
+    } else {
+      history.push(event("invoke", "r", null));
+      const back = random() < stale ? 1 + Math.floor(random() * 3) : 1;
+      const value = states.at(-back) ?? null;
+      open.set(process, () => event("ok", "r", value));
+    }
+  }
+  return history;
+}
+
+function isLinearizable(history: readonly HistoryEvent[]): boolean | "unknown" {
+  const steps = history.map((event): HistoryEvent => {
+    const [[f, , value]] = event.value as unknown as [[string, string, number | null]];
+    return { ...event, f: f === "r" ? "read" : "write", value };
+  });
+  return checkLinearizability(steps, { model: casRegister("strict") }).valid;
+}
+
+describe("a register of transactions", () => {
+  it("is strict-serializable when it is linearizable, and only then", () => {
+    const verdicts = { true: 0, false: 0 };
+    for (let seed = 0; seed < 300; seed++) {
+      const history = register(seededRandom(`${seed}`), (seed % 3) / 10);
+      const expected = isLinearizable(history);
+      const { valid, anomalies } = checkRwRegister(history, { judgement: "strict" });
+      expect({ seed, valid, names: Object.keys(anomalies) }).toMatchObject({ valid: expected });
+      verdicts[`${expected as boolean}`] += 1;
+    }
+    expect(Math.min(...Object.values(verdicts))).toBeGreaterThan(50);
+  });
+});
+
+it("what strict says of recorded histories is true, but for two whose proof needs more than edges", () => {
+  const wrong: number[] = [];
+  for (const { id, history } of oracle("txn_rw_register")) {
+    const { valid } = checkRwRegister(history, { judgement: "strict" });
+    if (valid !== hasSerialOrder(history)) wrong.push(id);
+  }
+  expect(wrong).toEqual([118, 460]);
+});
