@@ -18,6 +18,7 @@ COPY --from=dependencies /app/node_modules node_modules
 COPY proto proto
 COPY robots robots
 COPY coordinator coordinator
+COPY apps apps
 COPY bin bin
 # /data gets its owner before it becomes a volume, so that a new one belongs to the same user.
 RUN mkdir .cache /data && chown node:node .cache /data && \

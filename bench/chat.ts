@@ -14,11 +14,11 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { englishDataset, englishRecommendedTransformers, RegExpMatcher } from "obscenity";
-import { ChatJournal, readJournal } from "../robots/chat/chat_journal.ts";
-import { Conversation } from "../robots/chat/conversation.ts";
-import { type ChatEvent, type Message, readEvent } from "../robots/chat/event.ts";
-import { Moderator } from "../robots/chat/moderation/moderator.ts";
-import { searchFor } from "../robots/chat/search.ts";
+import { ChatJournal, readJournal } from "../apps/chat/core/chat_journal.ts";
+import { Conversation } from "../apps/chat/core/conversation.ts";
+import { type ChatEvent, type Message, readEvent } from "../apps/chat/core/event.ts";
+import { Moderator } from "../apps/chat/core/moderation/moderator.ts";
+import { searchFor } from "../apps/chat/core/search.ts";
 import { atLeast, atMost, type BenchContext, type Benchmark, type Row } from "./benchmark.ts";
 import { inTurns, ratio } from "./rounds.ts";
 import { median, quantile, range } from "./statistics.ts";

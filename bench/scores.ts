@@ -4,7 +4,7 @@
  * @module
  */
 import { once } from "node:events";
-import { ScoresServer } from "../coordinator/scores/server.ts";
+import { ScoresServer } from "../apps/scores/server.ts";
 import { FaultyTransport } from "../robots/faults/faulty_transport.ts";
 import { withDeadline } from "../robots/platform/deadline.ts";
 import type { Transport } from "../robots/transport/transport.ts";

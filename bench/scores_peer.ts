@@ -5,7 +5,7 @@
  */
 import { serve as listen } from "@hono/node-server";
 import { Hono } from "hono";
-import { ScoresServer } from "../coordinator/scores/server.ts";
+import { ScoresServer } from "../apps/scores/server.ts";
 import { serve, settingsOfPeer } from "./peer.ts";
 
 export interface ScoresPeerSettings {

@@ -4,7 +4,7 @@
  * @module
  */
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
-import { ScoresServer } from "../coordinator/scores/server.ts";
+import { ScoresServer } from "../apps/scores/server.ts";
 import { KvMap } from "../robots/crdt/kv_map.ts";
 import { lifeName } from "../robots/crdt/lives.ts";
 import { encodeValue } from "../robots/mesh/values.ts";

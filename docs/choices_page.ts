@@ -10,7 +10,7 @@ import type { Delivery, TestPlan, TopologyName } from "../coordinator/workbench/
 import type { TestOutcome } from "../coordinator/workbench/record/record.ts";
 import { testInVirtualTime } from "../coordinator/workbench/run/run_test.ts";
 import { figure, msOf } from "../coordinator/workbench/words.ts";
-import { PROGRAMS } from "../robots/glomers/programs.ts";
+import { PROGRAMS } from "../apps/glomers/programs.ts";
 import { markdownTable, withMadePart } from "./markdown_parts.ts";
 
 /** The tables show the medians. */

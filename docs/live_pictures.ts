@@ -6,13 +6,13 @@
 import { spawn } from "node:child_process";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { ChatNode } from "../coordinator/chat/chat_node.ts";
-import { serveChat } from "../coordinator/chat/chat_page.ts";
-import { overUdp } from "../coordinator/chat/transports.ts";
+import { ChatNode } from "../apps/chat/chat_node.ts";
+import { serveChat } from "../apps/chat/chat_page.ts";
+import { overUdp } from "../apps/chat/transports.ts";
 import { LiveFeed } from "../coordinator/ui/web/live_feed.ts";
 import { LiveRun } from "../coordinator/run/watch/live_run.ts";
 import { serveRun } from "../coordinator/run/watch/live_page.ts";
-import { Moderator } from "../robots/chat/moderation/moderator.ts";
+import { Moderator } from "../apps/chat/core/moderation/moderator.ts";
 import { monotonicNowMs } from "../robots/platform/clock.ts";
 import { sleep } from "../robots/platform/deadline.ts";
 import { eventually } from "../test/support/eventually.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import { join } from "node:path";
-import { ScoresServer } from "../coordinator/scores/server.ts";
+import { ScoresServer } from "../apps/scores/server.ts";
 import type { Chromium } from "./chromium.ts";
 import { eventually } from "../test/support/eventually.ts";
 

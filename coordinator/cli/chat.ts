@@ -6,9 +6,9 @@
 import { Command, Option } from "commander";
 import { monotonicNowMs } from "../../robots/platform/clock.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
-import { Answers } from "../chat/answers.ts";
-import { screenOf } from "../chat/screen.ts";
-import { ChatTerminal } from "../chat/terminal.ts";
+import { Answers } from "../../apps/chat/answers.ts";
+import { screenOf } from "../../apps/chat/screen.ts";
+import { ChatTerminal } from "../../apps/chat/terminal.ts";
 import { canRedraw, glyphsOf, hasColour } from "../ui/terminal/terminal.ts";
 import { type BotFlags, runBots } from "./chat_bots.ts";
 import { chatLogCommand } from "./chat_log.ts";

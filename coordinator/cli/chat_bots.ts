@@ -6,7 +6,7 @@
 import { join } from "node:path";
 import { counted } from "../../robots/engine/format.ts";
 import { randomBelow } from "../../robots/engine/random.ts";
-import type { ChatNode } from "../chat/chat_node.ts";
+import type { ChatNode } from "../../apps/chat/chat_node.ts";
 import { type ChatFlags, complain, leaveChat, openChat } from "./open_chat.ts";
 import { onSignals } from "./signals.ts";
 

@@ -4,10 +4,10 @@
  * @module
  */
 import { Command, Option } from "commander";
-import { readJournal } from "../../robots/chat/chat_journal.ts";
-import type { ChatEvent } from "../../robots/chat/event.ts";
-import { labelsOf, participants } from "../../robots/chat/participants.ts";
-import { searchFor } from "../../robots/chat/search.ts";
+import { readJournal } from "../../apps/chat/core/chat_journal.ts";
+import type { ChatEvent } from "../../apps/chat/core/event.ts";
+import { labelsOf, participants } from "../../apps/chat/core/participants.ts";
+import { searchFor } from "../../apps/chat/core/search.ts";
 import { nodeOf } from "../../robots/crdt/lives.ts";
 import { printable } from "../ui/terminal/printable.ts";
 import { endOnClosedPipe } from "./signals.ts";

@@ -3,19 +3,19 @@
  *
  * @module
  */
-import type { Command } from "../../robots/chat/decide.ts";
+import type { Command } from "../../apps/chat/core/decide.ts";
 import {
   type ChatView,
   type Order,
   ORDERS,
   type Presence,
   type Row,
-} from "../../robots/chat/view.ts";
+} from "../../apps/chat/core/view.ts";
 import { counted, listed, quote } from "../../robots/engine/format.ts";
 import { describeRule } from "../../robots/faults/describe.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
-import type { ChatNode } from "../chat/chat_node.ts";
-import { gapText, presenceText } from "../chat/screen.ts";
+import type { ChatNode } from "../../apps/chat/chat_node.ts";
+import { gapText, presenceText } from "../../apps/chat/screen.ts";
 import { checkPlan } from "../run/nemesis/change_faults.ts";
 import { type FaultFlags, faultOptions, readPlan, rulesOf } from "./fault_flags.ts";
 import { GOSSIP_MS } from "./open_chat.ts";

@@ -4,9 +4,9 @@
  * @module
  */
 import { Command } from "commander";
-import { Moderator } from "../../robots/chat/moderation/moderator.ts";
-import { ChatNode } from "../chat/chat_node.ts";
-import { serveChat } from "../chat/chat_page.ts";
+import { Moderator } from "../../apps/chat/core/moderation/moderator.ts";
+import { ChatNode } from "../../apps/chat/chat_node.ts";
+import { serveChat } from "../../apps/chat/chat_page.ts";
 import { complain, type PlaceFlags, transportOf, withPlaceOptions } from "./open_chat.ts";
 import { addressOption, portOption, untilSignal } from "./serve.ts";
 

@@ -5,7 +5,7 @@
  */
 import { Console } from "node:console";
 import { join } from "node:path";
-import type { NamedProgram } from "../../robots/glomers/programs.ts";
+import type { NamedProgram } from "../../apps/glomers/programs.ts";
 import { faultsOf } from "../workbench/challenges/fault_scenario.ts";
 import type { Challenge } from "../workbench/challenges/challenge.ts";
 import {
@@ -25,7 +25,7 @@ import { type Target, targetOf } from "./test_target.ts";
 
 const HEARSAY = join(import.meta.dirname, "../../bin/hearsay.mjs");
 
-const NOT_THERE = "is not there: robots/glomers/programs.ts has no program of that name";
+const NOT_THERE = "is not there: apps/glomers/programs.ts has no program of that name";
 
 export type Programs = Readonly<Record<string, NamedProgram>>;
 

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { PROGRAMS } from "../../robots/glomers/programs.ts";
+import { PROGRAMS } from "../../apps/glomers/programs.ts";
 import { maelstromCommand } from "../workbench/challenges/maelstrom.ts";
 import { ROWS, rowsNamed } from "../workbench/challenges/rows.ts";
 import { verdictOfAll } from "../workbench/challenges/challenge_result.ts";

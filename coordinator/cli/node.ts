@@ -6,7 +6,7 @@
  */
 import { Console } from "node:console";
 import { Command } from "commander";
-import { type NamedProgram, PROGRAMS } from "../../robots/glomers/programs.ts";
+import { type NamedProgram, PROGRAMS } from "../../apps/glomers/programs.ts";
 import type { NodeProgram } from "../../robots/node/node.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
 
@@ -82,7 +82,7 @@ async function perform(file: string, given: string[], named: NamedPrograms): Pro
 
 /** The help text of a named program, if the arguments ask for it. */
 async function helpOf(program: NodeProgram, args: string[]): Promise<string | undefined> {
-  const { checkArgs } = await import("../../robots/glomers/check_args.ts");
+  const { checkArgs } = await import("../../apps/glomers/check_args.ts");
   const check = checkArgs(program, args);
   if (check.kind === "refused") throw new UserError(check.problem, 2);
   return check.kind === "help" ? check.text : undefined;

@@ -4,14 +4,14 @@
  * @module
  */
 import { type Command, Option } from "commander";
-import type { Chat } from "../../robots/chat/chat.ts";
-import { Moderator } from "../../robots/chat/moderation/moderator.ts";
+import type { Chat } from "../../apps/chat/core/chat.ts";
+import { Moderator } from "../../apps/chat/core/moderation/moderator.ts";
 import { withDeadline } from "../../robots/platform/deadline.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
-import { ChatNode } from "../chat/chat_node.ts";
-import { overRedis } from "../chat/redis_transport.ts";
-import { type OpenTransport, overUdp } from "../chat/transports.ts";
-import { WordList } from "../chat/word_list.ts";
+import { ChatNode } from "../../apps/chat/chat_node.ts";
+import { overRedis } from "../../apps/chat/redis_transport.ts";
+import { type OpenTransport, overUdp } from "../../apps/chat/transports.ts";
+import { WordList } from "../../apps/chat/word_list.ts";
 import { type FaultFlags, faultOptions, plannedFaults } from "./fault_flags.ts";
 import { readKeys } from "./key_file.ts";
 import { listenProblem } from "./listen_problem.ts";

@@ -5,8 +5,8 @@
  */
 import { Command, Option } from "commander";
 import { UserError } from "../../robots/platform/user_error.ts";
-import { SCORE_RULES } from "../../robots/scores/shared_scores.ts";
-import { type ScoresOptions, ScoresServer } from "../scores/server.ts";
+import { SCORE_RULES } from "../../apps/scores/core/shared_scores.ts";
+import { type ScoresOptions, ScoresServer } from "../../apps/scores/server.ts";
 import { readKeys } from "./key_file.ts";
 import { readInput } from "./read_input.ts";
 import { choiceOption } from "./shared_options.ts";

@@ -13,8 +13,8 @@ import { SECRET } from "./sim_request.ts";
 /** Systems of this project, by name. */
 const NAMED: Readonly<Record<string, URL>> = {
   mesh: new URL("../simulator/world/system/mesh_system.ts", import.meta.url),
-  chat: new URL("../simulation/system/chat_system.ts", import.meta.url),
-  scores: new URL("../simulation/system/scores_system.ts", import.meta.url),
+  chat: new URL("../../apps/chat/chat_system.ts", import.meta.url),
+  scores: new URL("../../apps/scores/scores_system.ts", import.meta.url),
 };
 
 /** The path of a system relative to `folder`; a name stays. */

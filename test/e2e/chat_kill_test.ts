@@ -7,8 +7,8 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { expect, it } from "vitest";
 
-import { readJournal } from "../../robots/chat/chat_journal.ts";
-import { eventKey } from "../../robots/chat/event.ts";
+import { readJournal } from "../../apps/chat/core/chat_journal.ts";
+import { eventKey } from "../../apps/chat/core/event.ts";
 import { freshFolder } from "../support/hearsay.ts";
 import { runs } from "../support/runs.ts";
 

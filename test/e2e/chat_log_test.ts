@@ -6,7 +6,7 @@ import { expect, it } from "vitest";
 
 import { hearsay } from "../support/hearsay.ts";
 
-const FOLDER = join(import.meta.dirname, "../robots/chat/golden/first");
+const FOLDER = join(import.meta.dirname, "../apps/chat/core/golden/first");
 
 async function log(...args: readonly string[]): Promise<string> {
   const { stdout, stderr } = await hearsay(["chat", "log", ...args], { env: { TZ: "UTC" } });

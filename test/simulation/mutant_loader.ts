@@ -16,7 +16,7 @@ const ROOT = new URL("../../", import.meta.url).href;
 const MARK = "?mutant=";
 
 /** What is loaded anew for each mutant: generated code has no bugs of ours and is large. */
-const ROOMS = ["robots/", "coordinator/"];
+const ROOMS = ["robots/", "coordinator/", "apps/"];
 
 export class MutantLoader {
   readonly #edits = new Map<string, readonly Edit[]>();

@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { ChatJournal } from "../../robots/chat/chat_journal.ts";
-import { eventKey } from "../../robots/chat/event.ts";
+import { ChatJournal } from "../../apps/chat/core/chat_journal.ts";
+import { eventKey } from "../../apps/chat/core/event.ts";
 
 const [folder = "", life = ""] = process.argv.slice(2);
 

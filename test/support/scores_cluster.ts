@@ -4,7 +4,7 @@
  * @module
  */
 import { onTestFinished } from "vitest";
-import { type ScoresOptions, ScoresServer } from "../../coordinator/scores/server.ts";
+import { type ScoresOptions, ScoresServer } from "../../apps/scores/server.ts";
 
 /** Opens a node that is closed at the end of the test. */
 export async function openScores(options: Partial<ScoresOptions> = {}): Promise<ScoresServer> {

@@ -9,7 +9,7 @@ import { createServer, request } from "node:http";
 import type { AddressInfo } from "node:net";
 import { onTestFinished } from "vitest";
 
-import type { ScoresServer } from "../../coordinator/scores/server.ts";
+import type { ScoresServer } from "../../apps/scores/server.ts";
 
 export class ScoresProxy {
   readonly url: string;

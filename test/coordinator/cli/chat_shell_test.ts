@@ -3,10 +3,10 @@
  */
 import { beforeAll, expect, it, onTestFinished } from "vitest";
 
-import { ChatNode } from "../../../coordinator/chat/chat_node.ts";
-import { overUdp } from "../../../coordinator/chat/transports.ts";
+import { ChatNode } from "../../../apps/chat/chat_node.ts";
+import { overUdp } from "../../../apps/chat/transports.ts";
 import { CHAT_COMMANDS, ChatShell } from "../../../coordinator/cli/chat_shell.ts";
-import { Moderator } from "../../../robots/chat/moderation/moderator.ts";
+import { Moderator } from "../../../apps/chat/core/moderation/moderator.ts";
 import { eventually } from "../../support/eventually.ts";
 
 const moderator = new Moderator();

@@ -12,7 +12,7 @@ import { Matrix, type Programs } from "../../../coordinator/cli/glomers_matrix.t
 import type { Challenge } from "../../../coordinator/workbench/challenges/challenge.ts";
 import type { ChallengeResult } from "../../../coordinator/workbench/challenges/challenge_result.ts";
 import type { RobotProgress } from "../../../coordinator/ui/terminal/progress.ts";
-import { named } from "../../../robots/glomers/programs.ts";
+import { named } from "../../../apps/glomers/programs.ts";
 import type { NodeProgram } from "../../../robots/node/node.ts";
 import { eventually } from "../../support/eventually.ts";
 import { freshFolder, hearsay, startHearsay } from "../../support/hearsay.ts";

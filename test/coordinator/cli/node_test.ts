@@ -7,7 +7,7 @@ import { Command } from "commander";
 import { describe, expect, it } from "vitest";
 
 import { nodeCommand } from "../../../coordinator/cli/node.ts";
-import { PROGRAMS } from "../../../robots/glomers/programs.ts";
+import { PROGRAMS } from "../../../apps/glomers/programs.ts";
 import { freshFolder, hearsay } from "../../support/hearsay.ts";
 import { INIT, startNode, startNodeFile, writeModule } from "../../robots/node/fixture.ts";
 

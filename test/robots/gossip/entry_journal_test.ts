@@ -10,7 +10,7 @@ import { EntryJournal } from "../../../robots/gossip/entry_journal.ts";
 import { MemoryDisk } from "../../../robots/storage/disk.ts";
 import { DiskJournal } from "../../../robots/storage/disk_journal.ts";
 import { Reconcilable } from "../../../robots/reconcile/reconcilable.ts";
-import { FullDisk } from "../glomers/lives.ts";
+import { FullDisk } from "../../apps/glomers/lives.ts";
 
 const FILE = "entries";
 

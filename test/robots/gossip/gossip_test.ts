@@ -257,7 +257,7 @@ describe("a life", () => {
 
 describe("what it costs", () => {
   it.each([3, 5, 25])("a settled cluster of %i: a message a node and period", async (count) => {
-    const { outcome } = await trial("../../robots/glomers/g_set", {
+    const { outcome } = await trial("../../apps/glomers/g_set", {
       workload: "g-set",
       nodes: nodes(count),
       rate: 0,
@@ -272,7 +272,7 @@ describe("what it costs", () => {
 
   it("with a fanout, 25 nodes still come to hold the same", async () => {
     for (const seed of ["1", "2", "3"]) {
-      const { outcome } = await trial("../../robots/glomers/g_set", {
+      const { outcome } = await trial("../../apps/glomers/g_set", {
         workload: "g-set",
         nodes: nodes(25),
         rate: 20,

@@ -12,7 +12,7 @@ import {
   type Delivery,
   type TestPlan,
 } from "../../../../coordinator/workbench/plan.ts";
-import { PROGRAMS } from "../../../../robots/glomers/programs.ts";
+import { PROGRAMS } from "../../../../apps/glomers/programs.ts";
 
 const { args: _args, expectations: _expectations, ...WITHOUT_FLAGS } = DEFAULT_PLAN;
 const EASY: RowRequest = { delivery: "exact", nemesis: [], loss: 0, duplicate: 0 };

@@ -5,11 +5,11 @@
  */
 import { expect, test } from "vitest";
 
-import { chatSystem } from "../../../../../coordinator/simulation/system/chat_system.ts";
+import { chatSystem } from "../../../../../apps/chat/chat_system.ts";
 import { meshSystem } from "../../../../../coordinator/simulator/world/system/mesh_system.ts";
 import { DEFAULT_SCENARIO } from "../../../../../coordinator/simulator/world/scenario.ts";
 import { swarmScenario } from "../../../../../coordinator/simulator/world/swarm.ts";
-import { scoresSystem } from "../../../../../coordinator/simulation/system/scores_system.ts";
+import { scoresSystem } from "../../../../../apps/scores/scores_system.ts";
 import { simulateSystem } from "../../../../../coordinator/simulator/world/system/simulate_system.ts";
 import { runs } from "../../../../support/runs.ts";
 

@@ -1,0 +1,71 @@
+/**
+ * The leaderboard in a browser, as a node serves it.
+ *
+ * @module
+ */
+import { readFileSync } from "node:fs";
+import { fileURLToPath } from "node:url";
+import type { ScoreRule } from "./core/shared_scores.ts";
+import { html } from "../../coordinator/ui/web/html.ts";
+import { inlineModules } from "../../coordinator/ui/web/inline_modules.ts";
+import { renderedPage } from "../../coordinator/ui/web/page.ts";
+
+/** What becomes of a score that is sent in. */
+const FORMS: Readonly<Record<ScoreRule, { readonly title: string; readonly score: string }>> = {
+  last: { title: "Set a score", score: "Score" },
+  max: { title: "Send a score", score: "Score: the best one stands" },
+  sum: { title: "Add points", score: "Points" },
+};
+
+/** @param id The node that serves it. */
+export function scoresPage(id: string, rule: ScoreRule): string {
+  const form = FORMS[rule];
+  return renderedPage({
+    title: `Scores on ${id}`,
+    style: readFileSync(new URL("page.css", import.meta.url), "utf8"),
+    script: inlineModules(fileURLToPath(new URL("client/main.ts", import.meta.url))),
+    allowed: "connect-src 'self'",
+    data: [],
+    main: html`<main>
+      <section aria-labelledby="title">
+        <header>
+          <h1 id="title">Leaderboard</h1>
+          <p id="state" role="status">Connecting…</p>
+        </header>
+        <div class="controls">
+          <input type="search" id="search" placeholder="Find a player" aria-label="Find a player" />
+          <button type="button" id="top" aria-pressed="true">Top 100</button>
+          <button type="button" id="around" aria-pressed="false">Around me</button>
+          <a href="#form">${form.title}</a>
+        </div>
+        <table>
+          <thead>
+            <tr>
+              <th scope="col" class="number">Rank</th>
+              <th scope="col">Player</th>
+              <th scope="col" class="number">Score</th>
+            </tr>
+          </thead>
+          <tbody id="players"></tbody>
+        </table>
+        <p id="nobody" hidden></p>
+      </section>
+      <aside>
+        <form id="form">
+          <h2>${form.title}</h2>
+          <label>Player<input id="player" maxlength="128" autocomplete="off" required /></label>
+          <label>${form.score}<input id="score" type="number" step="1" required /></label>
+          <label id="token-label" hidden>
+            Token<input id="token" type="password" autocomplete="off" />
+          </label>
+          <button>Save</button>
+          <p id="answer" role="status"></p>
+        </form>
+        <section aria-labelledby="nodes-title">
+          <h2 id="nodes-title">Nodes</h2>
+          <ul id="nodes"></ul>
+        </section>
+      </aside>
+    </main>`,
+  });
+}

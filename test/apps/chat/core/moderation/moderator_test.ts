@@ -1,0 +1,220 @@
+/**
+ * Goal: insults are found however they are written, and innocent words of many languages pass.
+ */
+import * as fc from "fast-check";
+import { describe, expect, it } from "vitest";
+
+import { Moderator } from "../../../../../apps/chat/core/moderation/moderator.ts";
+import { readWords } from "../../../../../apps/chat/core/moderation/words.ts";
+import { TEXT_BYTES_MAX } from "../../../../../apps/chat/core/text_rules.ts";
+
+const moderator = new Moderator();
+
+/** What is said in place of the text, or why nothing is. */
+function outcomeOf(text: string, by = moderator): string {
+  const judgement = by.judge(text);
+  if (judgement.kind === "pass") return text;
+  return judgement.kind === "censored" ? judgement.text : judgement.reason;
+}
+
+describe("an insult", () => {
+  it.each([
+    // As it is, and within words.
+    ["oh shit", "oh ****"],
+    ["what a motherfucker", "what a mother****er"],
+    ["such bullshit", "such ********"],
+    ["You ASSHOLE!", "You *******!"],
+    ["don't be a dick", "don't be a ****"],
+    // Repeats.
+    ["fuuuuuck", "********"],
+    ["shiiiiit", "********"],
+    ["biiitchhhh", "**********"],
+    // Digits and signs for letters.
+    ["sh1t", "****"],
+    ["$h!t happens", "**** happens"],
+    ["b1tch", "*****"],
+    ["a55hole", "*******"],
+    ["f*ck", "****"],
+    // Spacing.
+    ["s h i t", "*******"],
+    ["s.h.i.t", "*******"],
+    ["that is s - h - i - t, man", "that is *************, man"],
+    ["f_u_c_k you", "******* you"],
+    ["f u c k", "*******"],
+    ["s h 1 t", "*******"],
+    ["fu ck you", "***** you"],
+    // Width, fonts and frames.
+    ["ｓｈｉｔ", "****"],
+    ["𝓼𝓱𝓲𝓽", "****"],
+    ["ꜱʜɪᴛ", "****"],
+    ["ⓢⓗⓘⓣ", "****"],
+    ["🅂🄷🄸🅃", "****"],
+    ["🇸🇭🇮🇹", "****"],
+    // Accents and invisible characters.
+    ["fück", "****"],
+    ["s\u0336h\u0336i\u0336t\u0336", "*******\u0336"],
+    ["s\u200bh\u200bi\u200bt", "*******"],
+    ["sh\u00adit", "*****"],
+    // Letters of other scripts.
+    ["ѕһіt", "****"],
+    ["fυсk", "****"],
+    ["ВІТСН", "*****"],
+  ])("%s is censored", (text, censored) => {
+    expect(outcomeOf(text)).toBe(censored);
+  });
+
+  it.each(["nigger", "N1GG3R", "n i g g e r", "ching chong"])("%s is rejected", (text) => {
+    const reason = `cannot say this because a message must not have ${JSON.stringify(text)}`;
+    expect(moderator.judge(`you ${text}`)).toEqual({ kind: "rejected", reason });
+  });
+});
+
+describe("an innocent text", () => {
+  it.each([
+    // Places and names.
+    "Scunthorpe, Penistone, Lightwater and Clitheroe",
+    "Sussex, Essex and Middlesex",
+    "Shitterton in Dorset, Twatt in Orkney, Bitche in Lorraine, Assen in Drenthe",
+    "Arsenal against Hancock, Hitchcock, Dickinson and Cockburn",
+    "Moby Dick by Herman Melville",
+    "Harshit and Sheila Dikshit",
+    "Ngọc Bích",
+    "Fukushima and Fukuoka",
+    "FCK gegen FK Partizan",
+    // English.
+    "my assistant will assess the classic bass in class",
+    "a document on cumulative circumstances",
+    "the pen is mightier than the sword",
+    "push it and finish it",
+    "a blue tit and a cockatoo on a cocktail",
+    "analysis of an analogue canal",
+    "therapist, grapes and drapes",
+    "a feckless, niggardly Shiite",
+    "kung fu",
+    "it costs 455 or 4.55, at 4:55",
+    "he snigger-laughed at the peacock's shuttlecock",
+    "a chink in the armour",
+    "where to find help after a rape",
+    // German.
+    "Der Kanal ist dicht, das Dickicht dicker als gedacht",
+    "ein Abo für die Analphabeten",
+    "Fockmast, Wankelmotor und Verdickung",
+    // French.
+    "je suis en retard, des carottes râpées",
+    "l'assemblée s'assoit, un canard",
+    // Spanish, Portuguese, Italian, Catalan.
+    "un gato negro y el panal",
+    "o semestre, assim como o analfabeto e as compras",
+    "lui fu un asso, l'annuso",
+    "la setmana i l'assegurança",
+    // Swedish, Norwegian, Danish, Dutch.
+    "till slut är det slut, beslutet är avslutat",
+    "sluttet fagforeningen seg til dykkerne?",
+    "afslutningen på kanalen",
+    "een kikker in het kanaal",
+    // Latin, Romanian, Indonesian, Vietnamese, Japanese, Turkish, Polish.
+    "summa cum laude, annus mirabilis",
+    "cum ești?",
+    "nggak, tunggu hingga tinggal satu",
+    "bị cúm",
+    "tabemashita, matte shite kudasai",
+    "sıkıntı yok, şikayet",
+    "fakt, że się spiszę",
+    // Other scripts.
+    "Привет, как дела? Рассказ о сосиске и тётке",
+    "Τίτλος και κανάλι",
+    "שלום חברים",
+    "مرحبا بالجميع",
+    "你好，吃饭了吗？",
+    "こんにちは",
+    "안녕하세요",
+    "नमस्ते",
+    "👩🏽‍🚀 🇩🇪🇫🇷 ❤️",
+  ])("%s passes", (text) => {
+    expect(outcomeOf(text)).toBe(text);
+  });
+});
+
+describe("an own list", () => {
+  const own = new Moderator(
+    readWords(`
+      # Of a school
+      censor h3ck
+      censor god*
+      reject free  money
+      reject *coin
+      allow penis
+      allow shit happens
+    `),
+  );
+
+  it.each([
+    ["what the h3ck", "what the ****"],
+    ["heckler", "heckler"],
+    ["goood goddess, good", "***** *******, good"],
+    ["FREE: MONEY", 'cannot say this because a message must not have "FREE: MONEY"'],
+    ["buy bitcoin now", 'cannot say this because a message must not have "bitcoin"'],
+    ["the penis of a shithead", "the penis of a ********"],
+    ["shit happens", "shit happens"],
+  ])("makes of %j %j", (text, outcome) => {
+    expect(outcomeOf(text, own)).toBe(outcome);
+  });
+
+  it("has the last word about what else is innocent", () => {
+    expect(outcomeOf("kung fu", new Moderator(readWords("censor fu")))).toBe("kung **");
+  });
+
+  it.each(["forbid heck", "censor", "reject **"])("cannot have the line %j", (line) => {
+    expect(() => readWords(`\n${line}`)).toThrow(
+      `line 2 of a list of words must be censor, reject or allow and a word: got ${JSON.stringify(line)}`,
+    );
+  });
+});
+
+const PIECES = [
+  "fuck",
+  "shit",
+  "s h i t",
+  " ",
+  "a",
+  "ass",
+  "ﷺ",
+  "👋🏽",
+  "1",
+  "$",
+  "penistone",
+  "\u200b",
+];
+
+it("leaves nothing more to censor", () => {
+  fc.assert(
+    fc.property(fc.array(fc.constantFrom(...PIECES), { maxLength: 30 }), (pieces) => {
+      const judgement = moderator.judge(pieces.join(""));
+      if (judgement.kind !== "censored") return;
+      expect(moderator.judge(judgement.text)).toEqual({ kind: "pass" });
+    }),
+  );
+});
+
+it("judges the longest texts, too", () => {
+  for (const piece of [
+    "x",
+    "fuck",
+    "a ",
+    "1",
+    "a1",
+    "s h i t, ok ",
+    "penistone ",
+    "Ж",
+    "\u{fdfa}",
+  ]) {
+    const text = piece.repeat(TEXT_BYTES_MAX / Buffer.byteLength(piece));
+    const expected = /fuck|s h/.test(piece) ? "censored" : "pass";
+    expect(moderator.judge(text).kind).toBe(expected);
+  }
+});
+
+it("does not look at what nobody may say", () => {
+  const reason = "cannot say this because a message must have at most 8192 bytes: got 1048576";
+  expect(moderator.judge("a b ".repeat(2 ** 18))).toEqual({ kind: "rejected", reason });
+});
