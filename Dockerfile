@@ -19,6 +19,7 @@ COPY proto proto
 COPY robots robots
 COPY coordinator coordinator
 COPY apps apps
+COPY cli cli
 COPY bin bin
 # /data gets its owner before it becomes a volume, so that a new one belongs to the same user.
 RUN mkdir .cache /data && chown node:node .cache /data && \

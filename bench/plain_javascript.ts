@@ -33,7 +33,7 @@ export function writePlainJavascript(): PlainProgram {
   const remove = (): void => rmSync(folder, { recursive: true, force: true });
   process.once("exit", remove);
   quietly(() => {
-    for (const path of globSync("{robots,coordinator,apps}/**/*.ts", { cwd: ROOT })) {
+    for (const path of globSync("{robots,coordinator,apps,cli}/**/*.ts", { cwd: ROOT })) {
       const source = readFileSync(join(ROOT, path), "utf8");
       const code = stripTypeScriptTypes(source).replaceAll(IMPORT, '$1$2.js"');
       write(join(folder, path.replace(/\.ts$/, ".js")), code);

@@ -22,10 +22,10 @@ const DENO = "deno@2.9.6";
 
 const folder = mkdtempSync(join(tmpdir(), "hearsay-api-"));
 try {
-  for (const room of ["robots", "coordinator", "apps", "proto", "package.json"])
+  for (const room of ["robots", "coordinator", "apps", "cli", "proto", "package.json"])
     cpSync(join(ROOT, room), join(folder, room), { recursive: true });
   symlinkSync(join(ROOT, "node_modules"), join(folder, "node_modules"));
-  for (const path of globSync("{robots,coordinator,apps}/**/*.ts", { cwd: folder })) {
+  for (const path of globSync("{robots,coordinator,apps,cli}/**/*.ts", { cwd: folder })) {
     const file = join(folder, path);
     writeFileSync(file, withPublicImports(path, readFileSync(file, "utf8")));
   }

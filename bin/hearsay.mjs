@@ -44,7 +44,7 @@ async function run() {
   module.enableCompileCache?.(IS_COMPILED ? undefined : join(ROOT, ".cache/compile"));
   let program;
   try {
-    program = await import(`../coordinator/cli/main.${IS_COMPILED ? "js" : "ts"}`);
+    program = await import(`../cli/main.${IS_COMPILED ? "js" : "ts"}`);
   } catch (error) {
     // A package that is missing, not a file of ours.
     if (error?.code !== "ERR_MODULE_NOT_FOUND" || !/Cannot find package/.test(error.message)) {

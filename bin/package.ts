@@ -88,6 +88,7 @@ function published(): object {
       "ALGORITHM.md",
       "apps",
       "bin",
+      "cli",
       "coordinator",
       "docker-compose.yml",
       "docs",

@@ -12,7 +12,7 @@ import { fileURLToPath } from "node:url";
 export const ROOT = dirname(dirname(fileURLToPath(import.meta.url)));
 
 /** Whether this is the published package, which is compiled and brings no Node along. */
-export const IS_COMPILED = existsSync(join(ROOT, "coordinator/cli/main.js"));
+export const IS_COMPILED = existsSync(join(ROOT, "cli/main.js"));
 
 /** The first Node that runs TypeScript without a flag. */
 export const NODE_MIN = [22, 18];

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { planOfRow } from "../coordinator/cli/glomers_plan.ts";
+import { planOfRow } from "../cli/glomers/plan.ts";
 import { rowsNamed } from "../coordinator/workbench/challenges/rows.ts";
 import { seedResult } from "../coordinator/workbench/challenges/challenge_result.ts";
 import type { Delivery, TestPlan, TopologyName } from "../coordinator/workbench/plan.ts";

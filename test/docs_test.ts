@@ -66,7 +66,7 @@ describe.each(pages)("%s", (page) => {
   });
 
   it("names variables of the environment that the program reads", () => {
-    const sources = globSync(["{robots,coordinator,apps}/**/*.ts", "bin/*.mjs"], { cwd: ROOT })
+    const sources = globSync(["{robots,coordinator,apps,cli}/**/*.ts", "bin/*.mjs"], { cwd: ROOT })
       .map(read)
       .join();
     const compose = read("docker-compose.yml");
@@ -131,7 +131,7 @@ describe("the command line", () => {
 });
 
 describe("examples in doc comments", () => {
-  const sources = globSync("{robots,coordinator,apps}/**/*.ts", { cwd: ROOT });
+  const sources = globSync("{robots,coordinator,apps,cli}/**/*.ts", { cwd: ROOT });
   const examples = sources.flatMap((path) =>
     examplesOf(join(ROOT, path), read(path)).map((example) => [path, example] as const),
   );

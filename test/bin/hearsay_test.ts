@@ -54,8 +54,8 @@ function sandbox({ bare = false, main = MAIN } = {}): string {
   const root = mkdtempSync(join(tmpdir(), "hearsay-test-"));
   onTestFinished(() => rmSync(root, { recursive: true, force: true }));
   cpSync(join(ROOT, "bin"), join(root, "bin"), { recursive: true });
-  mkdirSync(join(root, "coordinator/cli"), { recursive: true });
-  writeFileSync(join(root, "coordinator/cli/main.ts"), main);
+  mkdirSync(join(root, "cli"), { recursive: true });
+  writeFileSync(join(root, "cli/main.ts"), main);
   writeFileSync(join(root, "package.json"), `{ "type": "module" }`);
   if (!bare) symlinkSync(join(ROOT, "node_modules"), join(root, "node_modules"));
   return join(root, "bin/hearsay.mjs");

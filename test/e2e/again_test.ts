@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { readdir } from "node:fs/promises";
 import { expect, test } from "vitest";
 
-import { openStore } from "../coordinator/cli/fixture.ts";
+import { openStore } from "../cli/fixture.ts";
 import { eventually } from "../support/eventually.ts";
 import { freshFolder, hearsay, onSharedRedis, startHearsay } from "../support/hearsay.ts";
 import { freshRun } from "../support/redis.ts";

@@ -7,7 +7,7 @@ import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, it, test } from "vitest";
 
-import { runCommand } from "../../coordinator/cli/run.ts";
+import { runCommand } from "../../cli/run/run.ts";
 import { freshFolder, type Running, startHearsay } from "../support/hearsay.ts";
 import { startRedis } from "../support/redis.ts";
 import { parseYamlSubset } from "../support/yaml_subset.ts";

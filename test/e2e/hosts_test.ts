@@ -5,7 +5,7 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 
-import type { RunStatus } from "../../coordinator/cli/status_snapshot.ts";
+import type { RunStatus } from "../../cli/run/status_snapshot.ts";
 import { connect, whenReady } from "../../robots/redis/connect.ts";
 import { sendControl } from "../../coordinator/run/host/control.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";

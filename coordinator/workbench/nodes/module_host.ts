@@ -34,7 +34,7 @@ const AT_ONCE_MAX = 100_000;
 
 /** Frames of our own code, which do not help the author of the program. */
 const OWN_FRAMES =
-  /^\s+at .*\/(robots\/(node|storage)|coordinator\/(workbench|cli))\/[a-z_/]+\.[jt]s/;
+  /^\s+at .*\/(robots\/(node|storage)|coordinator\/workbench|cli\/(workbench|glomers))\/[a-z_/]+\.[jt]s/;
 
 interface Life {
   readonly name: string;

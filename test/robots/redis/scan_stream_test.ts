@@ -4,7 +4,7 @@ import { everyEntry, newestEntries, newestId } from "../../../robots/redis/scan_
 import type { RunStore } from "../../../robots/redis/run_store.ts";
 import type { StreamEntry } from "../../../robots/transport/redis/stream_entry.ts";
 import { freshRun } from "../../support/redis.ts";
-import { openStore } from "../../coordinator/cli/fixture.ts";
+import { openStore } from "../../cli/fixture.ts";
 
 /** A stream of `length` entries with the ids 1-0, 2-0, … */
 async function fill({ redis, keys }: RunStore, length: number): Promise<void> {

@@ -13,7 +13,7 @@ import {
 } from "../../../../coordinator/run/host/claim_slot.ts";
 import { LEASE_MS } from "../../../../coordinator/run/host/leases.ts";
 import { eventually } from "../../../support/eventually.ts";
-import { type HandmadeRun, makeRun, r1, r2, r3 } from "../../cli/fixture.ts";
+import { type HandmadeRun, makeRun, r1, r2, r3 } from "../../../cli/fixture.ts";
 
 function seeker(made: HandmadeRun, pid = process.pid, hostName = "here"): SlotClaimant {
   const { store, leases } = made;

@@ -9,7 +9,7 @@ import { makeLogger } from "../../../../robots/platform/logger.ts";
 import { eventually } from "../../../support/eventually.ts";
 import { freshFolder } from "../../../support/hearsay.ts";
 import { redisUrl } from "../../../support/redis.ts";
-import { makeRun, r1, r2 } from "../../cli/fixture.ts";
+import { makeRun, r1, r2 } from "../../../cli/fixture.ts";
 
 const LONG_MS = 3_600_000;
 

@@ -10,7 +10,7 @@ import { LEASE_MS } from "../../../../coordinator/run/host/leases.ts";
 import type { RobotId } from "../../../../robots/engine/ids.ts";
 import { makeLogger } from "../../../../robots/platform/logger.ts";
 import { eventually } from "../../../support/eventually.ts";
-import { makeRun, r1, r2 } from "../../cli/fixture.ts";
+import { makeRun, r1, r2 } from "../../../cli/fixture.ts";
 
 async function fixture(timeoutMs = 60_000) {
   const { store, leases } = await makeRun({ robots: 2 });

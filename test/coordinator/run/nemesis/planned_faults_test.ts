@@ -14,7 +14,7 @@ import type { Rule } from "../../../../robots/faults/plan.ts";
 import { monotonicNowMs } from "../../../../robots/platform/clock.ts";
 import { sleep } from "../../../../robots/platform/deadline.ts";
 import { eventually } from "../../../support/eventually.ts";
-import { makeRun } from "../../cli/fixture.ts";
+import { makeRun } from "../../../cli/fixture.ts";
 
 const R1 = robotId("r1");
 const R2 = robotId("r2");

@@ -3,7 +3,7 @@
  */
 import { describe, expect, it } from "vitest";
 
-import { planOfRow, type RowRequest } from "../../../../coordinator/cli/glomers_plan.ts";
+import { planOfRow, type RowRequest } from "../../../../cli/glomers/plan.ts";
 import { maelstromCommand } from "../../../../coordinator/workbench/challenges/maelstrom.ts";
 import { HARDSHIPS } from "../../../../coordinator/workbench/challenges/challenge.ts";
 import { ROWS, rowsNamed } from "../../../../coordinator/workbench/challenges/rows.ts";

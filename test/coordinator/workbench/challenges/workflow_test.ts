@@ -6,7 +6,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 
-import { glomersCommand } from "../../../../coordinator/cli/glomers.ts";
+import { glomersCommand } from "../../../../cli/glomers/command.ts";
 import { ROWS } from "../../../../coordinator/workbench/challenges/rows.ts";
 import { parseYamlSubset } from "../../../support/yaml_subset.ts";
 

@@ -1,0 +1,165 @@
+/**
+ * `hearsay inspect RUN`: what is in a run's streams, decoded, with the names of the fields.
+ *
+ * @module
+ */
+import { type Command, Option } from "commander";
+import type { RobotId } from "../../robots/engine/ids.ts";
+import { secretCodec } from "../../robots/secret/codec.ts";
+import { sleep } from "../../robots/platform/deadline.ts";
+import { close, connect, whenReady } from "../../robots/redis/connect.ts";
+import type { RunName } from "../../robots/redis/keys.ts";
+import {
+  eventRecord,
+  inboxRecord,
+  quarantineRecord,
+  type StreamRecord,
+} from "./inspect_records.ts";
+import { describeRecord } from "./inspect_text.ts";
+import { checkRobots } from "../../coordinator/run/nemesis/change_faults.ts";
+import { commandOnRun, type OpenRun, type RunFlags, withRun } from "./open_run.ts";
+import { endOnClosedPipe } from "../shared/signals.ts";
+import {
+  compareIds,
+  newestEntries,
+  newestId,
+  nextEntries,
+} from "../../robots/redis/scan_stream.ts";
+import type { StreamEntry } from "../../robots/transport/redis/stream_entry.ts";
+import { robotId, wholeNumber } from "../shared/values.ts";
+
+const STREAMS = ["events", "quarantine", "inbox", "all"] as const;
+
+/** Entries shown of each stream: all that Redis keeps. */
+const COUNT_MAX = 100_000;
+
+/** How long one look at the streams waits, and how soon a new robot's inbox is noticed. */
+const FOLLOW_MS = 500;
+
+interface Flags extends RunFlags {
+  readonly stream: (typeof STREAMS)[number];
+  readonly robot?: RobotId;
+  readonly count: number;
+  readonly follow?: boolean;
+  readonly json?: boolean;
+}
+
+interface Source {
+  readonly key: string;
+  readonly record: (entry: StreamEntry) => StreamRecord;
+}
+
+export function inspectCommand(): Command {
+  return commandOnRun("inspect", "Decode a run's streams: events, quarantine and inboxes.")
+    .addOption(new Option("--stream <name>", "which one").choices([...STREAMS]).default("all"))
+    .addOption(new Option("--robot <name>", "only what is about this robot").argParser(robotId))
+    .addOption(
+      new Option("--count <n>", "the newest n entries of each stream")
+        .argParser(wholeNumber(0, COUNT_MAX))
+        .default(20),
+    )
+    .addOption(new Option("--follow", "go on with what comes, until Ctrl-C"))
+    .addOption(new Option("--json", "print one JSON object a line"))
+    .addHelpText(
+      "after",
+      `
+Examples:
+  hearsay inspect demo
+  hearsay inspect demo --stream inbox --robot r3 --follow
+  hearsay inspect demo --stream quarantine
+  hearsay inspect demo --stream events --count 100000 --json | jq -c 'select(.event.kind == "lost")'
+
+A robot trims its inbox as it reads, so an idle inbox is empty; --follow sees most of what passes.`,
+    )
+    .action(perform);
+}
+
+async function perform(run: RunName, flags: Flags): Promise<void> {
+  endOnClosedPipe();
+  await withRun(run, flags, async (open) => {
+    if (flags.robot !== undefined) {
+      await checkRobots(open.store, [flags.robot], `cannot inspect ${flags.robot}`);
+    }
+    // What comes while the newest entries are shown must not be missed.
+    const after = new Map<string, string>();
+    const sources = await sourcesOf(open, flags);
+    for (const { key } of sources) after.set(key, await newestId(open.store.redis, key));
+    await showNewest(open, sources, flags);
+    if (flags.follow) await follow(open, after, flags);
+  });
+}
+
+async function sourcesOf({ store, description }: OpenRun, flags: Flags): Promise<Source[]> {
+  const { keys } = store;
+  const wants = (name: Flags["stream"]): boolean => flags.stream === "all" || flags.stream === name;
+  const sources: Source[] = [];
+  if (wants("events")) sources.push({ key: keys.events, record: eventRecord });
+  if (wants("quarantine")) sources.push({ key: keys.quarantine, record: quarantineRecord });
+  if (wants("inbox")) {
+    const codec = secretCodec(description.config.secret.wordCount);
+    for (const robot of flags.robot === undefined ? await store.places() : [flags.robot]) {
+      const record = (entry: StreamEntry): StreamRecord => inboxRecord(robot, entry, codec);
+      sources.push({ key: keys.inbox(robot), record });
+    }
+  }
+  return sources;
+}
+
+/** The newest entries of all streams, in the order in which they were written. */
+async function showNewest(
+  { store }: OpenRun,
+  sources: readonly Source[],
+  flags: Flags,
+): Promise<void> {
+  if (flags.count === 0) return;
+  const records: StreamRecord[] = [];
+  for (const { key, record } of sources) {
+    const wanted = (entry: StreamEntry): boolean => isWanted(record(entry), flags);
+    const entries = await newestEntries(store.redis, key, flags.count, wanted);
+    records.push(...entries.map(record));
+  }
+  for (const record of records.sort((a, b) => compareIds(a.id, b.id))) show(record, flags);
+}
+
+/** Shows new entries until a signal. */
+async function follow(open: OpenRun, after: Map<string, string>, flags: Flags): Promise<void> {
+  const { redis } = open;
+  const blocking = connect(redis.url, { role: "blocking", name: "hearsay-inspect" });
+  const stopping = new AbortController();
+  const stop = (): void => {
+    stopping.abort();
+    blocking.disconnect();
+  };
+  for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, stop);
+  try {
+    await whenReady(blocking);
+    while (!stopping.signal.aborted) {
+      try {
+        const sources = new Map((await sourcesOf(open, flags)).map((each) => [each.key, each]));
+        // Every entry of a robot that has just joined is new.
+        for (const key of sources.keys()) if (!after.has(key)) after.set(key, "0-0");
+        for (const [key, entries] of await nextEntries(blocking, after, FOLLOW_MS)) {
+          after.set(key, entries.at(-1)!.id);
+          for (const entry of entries) {
+            const record = sources.get(key)!.record(entry);
+            if (isWanted(record, flags)) show(record, flags);
+          }
+        }
+      } catch {
+        // Redis is away for a moment, or a signal has arrived.
+        if (!stopping.signal.aborted) await sleep(FOLLOW_MS);
+      }
+    }
+  } finally {
+    await close(blocking);
+  }
+}
+
+function isWanted({ robot }: StreamRecord, flags: Flags): boolean {
+  return flags.robot === undefined || robot === flags.robot;
+}
+
+function show(record: StreamRecord, flags: Flags): void {
+  const lines = flags.json ? [JSON.stringify(record)] : describeRecord(record);
+  process.stdout.write(`${lines.join("\n")}\n`);
+}

@@ -1,0 +1,109 @@
+/**
+ * Stream entries as `--json` prints them: words as text where they are UTF-8, other bytes in base64. What
+ * cannot be decoded is reported in the record; nothing here throws.
+ *
+ * @module
+ */
+import { hearsay } from "../../proto/gen/hearsay.js";
+import { messageId } from "../../robots/engine/ids.ts";
+import type { ReplicaCodec } from "../../robots/engine/replica.ts";
+import { decodeMessage } from "../../robots/runtime/envelope.ts";
+import type { HearsayEvent } from "../../robots/runtime/events.ts";
+import type { SecretSummary, SecretUpdate } from "../../robots/secret/secret_replica.ts";
+import type { StreamEntry } from "../../robots/transport/redis/stream_entry.ts";
+import { textOrHex } from "../../coordinator/ui/terminal/printable.ts";
+import { eventOf } from "../../robots/redis/event_stream.ts";
+import { entryTimeMs } from "../../robots/redis/redis_clock.ts";
+
+type SecretCodec = ReplicaCodec<SecretSummary, SecretUpdate>;
+
+export type StreamRecord = ReturnType<
+  typeof eventRecord | typeof quarantineRecord | typeof inboxRecord
+>;
+export type PlainEvent = ReturnType<typeof plainEvent>;
+export type PlainMessage = ReturnType<typeof plainMessage>;
+
+export function eventRecord(entry: StreamEntry) {
+  const event = eventOf(entry);
+  const head = headOf("events", entry, event?.robot ?? textOf(entry, "robot"));
+  return { ...head, event: event === undefined ? null : plainEvent(event) };
+}
+
+export function quarantineRecord(entry: StreamEntry) {
+  return {
+    ...headOf("quarantine", entry, textOf(entry, "robot")),
+    reason: textOf(entry, "reason"),
+    source: textOf(entry, "source"),
+    evidence: base64(entry.body ?? new Uint8Array()),
+  };
+}
+
+/** `from`, `kinds` and `ids` are as the sender wrote them, unchecked. */
+export function inboxRecord(robot: string, entry: StreamEntry, codec: SecretCodec) {
+  return {
+    ...headOf("inbox", entry, robot),
+    from: textOf(entry, "from"),
+    kinds: textOf(entry, "kinds"),
+    ids: textOf(entry, "ids"),
+    messages: messagesOf(entry, codec),
+  };
+}
+
+function headOf<Stream extends string>(stream: Stream, { id }: StreamEntry, robot: string) {
+  return { stream, id, atMs: entryTimeMs(id), robot };
+}
+
+function messagesOf({ body, fields }: StreamEntry, codec: SecretCodec): PlainMessage[] {
+  if (body === undefined) {
+    const text = [...fields].map(([name, value]) => `${name}=${value.toString("latin1")}`);
+    return [{ problem: "no field body", evidence: base64(Buffer.from(text.join(" "))) }];
+  }
+  try {
+    const { envelopes } = hearsay.v1.Batch.decode(body);
+    if (envelopes.length > 0) return envelopes.map((bytes) => plainMessage(bytes, codec));
+    return [{ problem: "the batch has no messages", evidence: base64(body) }];
+  } catch {
+    return [{ problem: "the body is no protobuf batch", evidence: base64(body) }];
+  }
+}
+
+function plainMessage(bytes: Uint8Array, codec: SecretCodec) {
+  const decoded = decodeMessage(bytes, codec);
+  if (!decoded.ok) return { problem: decoded.problem, evidence: base64(bytes) };
+  const { summary, update, ...head } = decoded.message;
+  return {
+    id: messageId(head),
+    ...head,
+    ...(summary !== undefined && {
+      summary: { wordCount: summary.size, count: summary.count, known: [...summary.values()] },
+    }),
+    ...(update !== undefined && {
+      update: update.map(({ index, value }) => ({ index, ...textOrHex(value) })),
+    }),
+  };
+}
+
+/** Without fields that are 0 or empty. */
+function plainEvent({ violation, ...rest }: HearsayEvent) {
+  const set = Object.entries(rest).filter(([, value]) =>
+    Array.isArray(value) ? value.length > 0 : Boolean(value),
+  );
+  return {
+    ...(Object.fromEntries(set) as typeof rest),
+    ...(violation && {
+      violation: {
+        ...violation,
+        knownValue: textOrHex(violation.knownValue ?? new Uint8Array()),
+        givenValue: textOrHex(violation.givenValue ?? new Uint8Array()),
+      },
+    }),
+  };
+}
+
+function textOf({ fields }: StreamEntry, name: string): string {
+  return fields.get(name)?.toString() ?? "";
+}
+
+function base64(bytes: Uint8Array): string {
+  return Buffer.from(bytes).toString("base64");
+}

@@ -1,0 +1,80 @@
+/**
+ * Stream records as text.
+ *
+ * @module
+ */
+import { counted } from "../../robots/engine/format.ts";
+import { hexdump, printable, ranges, showValue } from "../../coordinator/ui/terminal/printable.ts";
+import type { PlainEvent, PlainMessage, StreamRecord } from "./inspect_records.ts";
+
+const WORDS_MAX = 12;
+
+/** Four lines. */
+const EVIDENCE_BYTES_MAX = 64;
+
+/** A record as lines; the first one says when and where. */
+export function describeRecord(record: StreamRecord): string[] {
+  const { id, stream } = record;
+  const head = `${clock(record.atMs)}  ${stream.padEnd(10)}  ${printable(record.robot)}`;
+  if (record.stream === "events") {
+    return [`${head}  ${record.event === null ? "no event" : describeEvent(record.event)}`];
+  }
+  if (record.stream === "quarantine") {
+    const evidence = Buffer.from(record.evidence, "base64");
+    const facts = `entry ${id}, source ${printable(record.source)}, ${evidence.length} bytes`;
+    return [`${head}  ${printable(record.reason)}  (${facts})`, ...dump(record.evidence)];
+  }
+  const { from, kinds, ids, messages } = record;
+  const facts = Object.entries({ from, kinds, ids }).map(
+    ([name, value]) => `${name} ${printable(value) || "-"}`,
+  );
+  const lines = messages.flatMap(describeMessage).map((line) => `    ${line}`);
+  return [`${head}  ${facts.join("  ")}  (entry ${id})`, ...lines];
+}
+
+function describeMessage(message: PlainMessage): string[] {
+  if (message.problem !== undefined)
+    return [`not a message: ${message.problem}`, ...dump(message.evidence)];
+  const { id, boot, seq, lamport, wantsUpdate, offersUpdate, summary, update } = message;
+  const flags = [wantsUpdate && "wants an update", offersUpdate && "offers an update"];
+  const lines = [
+    [id, `life ${boot}`, `seq ${seq}`, `lamport ${lamport}`, ...flags].filter(Boolean).join("  "),
+  ];
+  if (summary !== undefined) {
+    const known = summary.count === 0 ? "" : `: ${ranges(summary.known)}`;
+    lines.push(`  summary  ${summary.count} of ${summary.wordCount} words known${known}`);
+  }
+  if (update !== undefined) {
+    const words = update.slice(0, WORDS_MAX).map((word) => `${word.index} ${showValue(word)}`);
+    if (update.length > WORDS_MAX) words.push(`… ${update.length - WORDS_MAX} more`);
+    lines.push(`  update   ${counted(update.length, "word")}: ${words.join(", ")}`);
+  }
+  return lines;
+}
+
+function describeEvent(event: PlainEvent): string {
+  const { kind, robot: _, atMs: __, passages: ___, violation, file, known, total, ...rest } = event;
+  const parts = [kind.padEnd(8)];
+  for (const [name, value] of Object.entries(rest))
+    parts.push(`${name} ${printable(String(value))}`);
+  if (total) parts.push(`known ${known ?? 0} of ${total}`);
+  if (violation) {
+    const { what, index, knownValue, givenValue, messageId } = violation;
+    const values = `known ${showValue(knownValue)} given ${showValue(givenValue)}`;
+    parts.push(`${printable(what ?? "")}: word ${index ?? 0} ${values} by ${messageId}`);
+  }
+  if (file)
+    parts.push(`file ${printable(file.path ?? "")} bytes ${file.bytes} sha256 ${file.sha256}`);
+  return parts.join("  ");
+}
+
+function dump(evidence: string): string[] {
+  return hexdump(Buffer.from(evidence, "base64"), EVIDENCE_BYTES_MAX).map((line) => `    ${line}`);
+}
+
+/** The time of an entry, by the clock of Redis, in the time zone of this machine. */
+function clock(atMs: number): string {
+  const time = new Date(atMs);
+  const local = new Date(atMs - time.getTimezoneOffset() * 60_000);
+  return local.toISOString().slice(11, 23);
+}

@@ -1,0 +1,75 @@
+/**
+ * What the commands on an existing run have in common: they find its Redis and close every
+ * connection.
+ *
+ * @module
+ */
+import { Argument, Command } from "commander";
+import { close, connect, whenReady } from "../../robots/redis/connect.ts";
+import type { FoundRedis } from "../../coordinator/run/redis_server/find.ts";
+import type { RunName } from "../../robots/redis/keys.ts";
+import { type RunDescription, RunStore } from "../../robots/redis/run_store.ts";
+import { UserError } from "../../robots/platform/user_error.ts";
+import { dirOption, redisOfRun, redisOption } from "../shared/shared_options.ts";
+import { runName } from "../shared/values.ts";
+
+export interface RunFlags {
+  readonly redis?: string;
+  readonly dir: string;
+}
+
+export interface OpenRun {
+  readonly store: RunStore;
+  readonly description: RunDescription;
+  readonly redis: FoundRedis;
+}
+
+/** A command whose first argument is the name of a run. */
+export function commandOnRun(name: string, description: string): Command {
+  return new Command(name)
+    .description(description)
+    .addArgument(new Argument("<run>", "name of the run").argParser(runName))
+    .addOption(redisOption())
+    .addOption(dirOption());
+}
+
+/**
+ * Does `work` on the Redis of a run that may not be there.
+ *
+ * @throws UserError when Redis does not answer.
+ */
+export async function withStore<T>(
+  run: RunName,
+  flags: RunFlags,
+  work: (store: RunStore, redis: FoundRedis) => Promise<T>,
+): Promise<T> {
+  const redis = await redisOfRun(run, flags);
+  const client = connect(redis.url, { role: "commands", name: "hearsay-cli" });
+  try {
+    await whenReady(client);
+    return await work(new RunStore(client, run), redis);
+  } finally {
+    await close(client);
+  }
+}
+
+/**
+ * Does `work` on a run.
+ *
+ * @throws UserError when Redis does not answer or has no such run.
+ */
+export async function withRun<T>(
+  run: RunName,
+  flags: RunFlags,
+  work: (open: OpenRun) => Promise<T>,
+): Promise<T> {
+  return withStore(run, flags, async (store, redis) => {
+    const description = await store.describe();
+    if (description === undefined) throw unknownRun(run, redis);
+    return work({ store, description, redis });
+  });
+}
+
+export function unknownRun(run: RunName, redis: FoundRedis): UserError {
+  return new UserError(`there is no run ${run} in ${redis.source}`);
+}

@@ -1,0 +1,31 @@
+/**
+ * `--log-net-send` and `--log-net-recv`: every message as a line on stderr.
+ *
+ * @module
+ */
+import { stringifyJson } from "../../robots/engine/json.ts";
+import { NS_PER_S } from "../../coordinator/workbench/clock/clock.ts";
+import type { Envelope, NetworkJournal } from "../../coordinator/workbench/network/envelope.ts";
+import { printable } from "../../coordinator/ui/terminal/printable.ts";
+
+export function netLogs(flags: {
+  readonly logNetSend?: boolean;
+  readonly logNetRecv?: boolean;
+}): NetworkJournal[] {
+  const { logNetSend = false, logNetRecv = false } = flags;
+  if (!logNetSend && !logNetRecv) return [];
+  return [
+    {
+      sent: (envelope, atNs) => void (logNetSend && show("send", envelope, atNs)),
+      received: (envelope, atNs) => void (logNetRecv && show("recv", envelope, atNs)),
+      lost: (envelope, atNs, reason) =>
+        void (logNetRecv && show(`lost (${reason})`, envelope, atNs)),
+      duplicated: (envelope, atNs) => void (logNetSend && show("send again", envelope, atNs)),
+    },
+  ];
+}
+
+function show(what: string, { id, src, dest, body }: Envelope, atNs: number): void {
+  const at = (atNs / NS_PER_S).toFixed(6);
+  process.stderr.write(`${at} ${what} ${id} ${src} -> ${dest} ${printable(stringifyJson(body))}\n`);
+}
