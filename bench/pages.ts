@@ -13,7 +13,7 @@ import { randomBelow, seededRandom } from "../robots/engine/random.ts";
 import { BlockWriter } from "../coordinator/ui/web/block_writer.ts";
 import type { RunBlock } from "../coordinator/ui/web/client/run.ts";
 import { reportPage } from "../coordinator/ui/web/report_page.ts";
-import { type Chromium, openWatched, startChromium } from "../docs/chromium.ts";
+import { type Chromium, openWatched, startChromium } from "../tools/chromium.ts";
 import { atLeast, atMost, type BenchContext, type Benchmark, type Row } from "./benchmark.ts";
 import { median } from "./statistics.ts";
 

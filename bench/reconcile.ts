@@ -4,14 +4,14 @@
  *
  * @module
  */
-import { NumberedEntries } from "../coordinator/experiment/numbered_entries.ts";
-import { FLOOR_BYTES_EACH, ORIGINS } from "../coordinator/experiment/reconciliation.ts";
+import { NumberedEntries } from "../tools/reconciliation/numbered_entries.ts";
+import { FLOOR_BYTES_EACH, ORIGINS } from "../tools/reconciliation/reconciliation.ts";
 import {
   type Finding,
   FULL_PLAN,
   QUICK_PLAN,
   reconciliationFindings,
-} from "../coordinator/experiment/reconciliation_table.ts";
+} from "../tools/reconciliation/reconciliation_table.ts";
 import { CodedSymbols } from "../robots/reconcile/coded_symbols.ts";
 import type { EntryIndex } from "../robots/reconcile/entry_index.ts";
 import { Reconcilable } from "../robots/reconcile/reconcilable.ts";

@@ -237,7 +237,7 @@ it.each([".", "notes.txt"])(
     const directory = mkdtempSync(join(tmpdir(), "hearsay-occupied-"));
     onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
     writeFileSync(join(directory, "notes.txt"), "unrelated");
-    const args = [join(ROOT, "bin/package.ts"), join(directory, path)];
+    const args = [join(ROOT, "tools/package.ts"), join(directory, path)];
     const { status, stderr } = spawnSync(process.execPath, args, { encoding: "utf8" });
     expect(status).toBe(2);
     expect(stderr).toMatch(/^cannot build the package .* absent or empty: got .*\n$/);

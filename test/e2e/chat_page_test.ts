@@ -3,7 +3,7 @@
  */
 import { describe, expect, test } from "vitest";
 
-import { openWatched, startChromium } from "../../docs/chromium.ts";
+import { openWatched, startChromium } from "../../tools/chromium.ts";
 import { ChatPerson } from "../support/chat_person.ts";
 import { eventually } from "../support/eventually.ts";
 import { freePorts } from "../support/free_ports.ts";

@@ -5,7 +5,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 
-import { openWatched, startChromium } from "../../docs/chromium.ts";
+import { openWatched, startChromium } from "../../tools/chromium.ts";
 import { eventually } from "../support/eventually.ts";
 import { freshFolder, hearsay, onSharedRedis, startHearsay } from "../support/hearsay.ts";
 

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { expect, it } from "vitest";
 
-import { openWatched, startChromium } from "../../docs/chromium.ts";
+import { openWatched, startChromium } from "../../tools/chromium.ts";
 import { counted, grouped } from "../../robots/engine/format.ts";
 import { eventually } from "../support/eventually.ts";
 import { freshFolder, onSharedRedis, resultOf, startHearsay } from "../support/hearsay.ts";

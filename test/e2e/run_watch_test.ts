@@ -6,7 +6,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 
 import { close, connect, whenReady } from "../../robots/redis/connect.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
-import { openWatched, startChromium } from "../../docs/chromium.ts";
+import { openWatched, startChromium } from "../../tools/chromium.ts";
 import { eventually } from "../support/eventually.ts";
 import { freshFolder, onSharedRedis } from "../support/hearsay.ts";
 import { inTerminal, noPseudoTerminal } from "../support/pseudo_terminal.ts";

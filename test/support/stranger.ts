@@ -29,7 +29,7 @@ export async function packed(): Promise<string> {
   const folder = mkdtempSync(join(tmpdir(), "hearsay-package-"));
   const source = join(folder, "package");
   const run = promisify(execFile);
-  await run(process.execPath, [join(ROOT, "bin/package.ts"), source]);
+  await run(process.execPath, [join(ROOT, "tools/package.ts"), source]);
   const { stdout } = await run("npm", ["pack", source, "--json"], { cwd: folder, env: ownEnv() });
   rmSync(source, { recursive: true });
   const [{ filename }] = JSON.parse(stdout) as [{ filename: string }];

@@ -5,7 +5,7 @@
 import { mkdirSync, rmSync } from "node:fs";
 import { afterAll, beforeAll, expect, test } from "vitest";
 
-import { type Chromium, openWatched, type Page, startChromium } from "../../../docs/chromium.ts";
+import { type Chromium, openWatched, type Page, startChromium } from "../../../tools/chromium.ts";
 import { eventually } from "../../support/eventually.ts";
 import { freshFolder } from "../../support/hearsay.ts";
 import { ask, openCluster, openScores } from "../../support/scores_cluster.ts";

@@ -9,7 +9,7 @@ import { expect, test } from "vitest";
 import { freshFolder } from "../../support/hearsay.ts";
 import { inFreshFolder, sim } from "./fixture.ts";
 
-const COUNTER = join(import.meta.dirname, "../../../docs/counter.ts");
+const COUNTER = join(import.meta.dirname, "../../../docs/examples/counter.ts");
 
 test("finds the counter's bug, and replays it from another folder", async () => {
   const folder = inFreshFolder();

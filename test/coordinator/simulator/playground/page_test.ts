@@ -13,7 +13,7 @@ import {
   openWatched,
   startChromium,
   type WatchedPage,
-} from "../../../../docs/chromium.ts";
+} from "../../../../tools/chromium.ts";
 import { eventually } from "../../../support/eventually.ts";
 
 const ROOT = join(import.meta.dirname, "../../../..");

@@ -12,7 +12,7 @@ import {
   openWatched,
   startChromium,
   type WatchedPage,
-} from "../../../../docs/chromium.ts";
+} from "../../../../tools/chromium.ts";
 import { counted } from "../../../../robots/engine/format.ts";
 import { eventually } from "../../../support/eventually.ts";
 import { freshFolder, hearsay } from "../../../support/hearsay.ts";

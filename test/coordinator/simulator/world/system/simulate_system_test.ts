@@ -13,7 +13,7 @@ import {
 import type { SimulationStep } from "../../../../../coordinator/simulator/world/step.ts";
 import { swarmScenario } from "../../../../../coordinator/simulator/world/swarm.ts";
 import { simulateSystem } from "../../../../../coordinator/simulator/world/system/simulate_system.ts";
-import { counterSystem } from "../../../../../docs/counter.ts";
+import { counterSystem } from "../../../../../docs/examples/counter.ts";
 import { runs } from "../../../../support/runs.ts";
 
 const SEEDS = runs(200, 5000);

@@ -4,9 +4,9 @@
  * @module
  */
 import { join } from "node:path";
-import { ScoresServer } from "../apps/scores/server.ts";
-import type { Chromium } from "./chromium.ts";
-import { eventually } from "../test/support/eventually.ts";
+import { ScoresServer } from "../../apps/scores/server.ts";
+import type { Chromium } from "../chromium.ts";
+import { eventually } from "../../test/support/eventually.ts";
 
 const PLAYERS =
   "Ada Noor Mateo Yuki Zoë Kofi Lena Omar Priya Sven Tariq Uma Viktor Wren Xin Yara Aiko Bram Chidi".split(
@@ -32,6 +32,6 @@ export async function pictureOfScores(browser: Chromium): Promise<void> {
   await eventually(async () => (await page.textContent("#players .me")) !== null);
   await eventually(async () => (await page.textContent("#nodes"))!.includes("ms"));
   await page.evaluate("document.activeElement.blur()");
-  await page.screenshot({ path: join(import.meta.dirname, "scores.png") });
+  await page.screenshot({ path: join(import.meta.dirname, "../../docs/scores.png") });
   await Promise.all(nodes.map((node) => node.close()));
 }

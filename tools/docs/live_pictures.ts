@@ -6,20 +6,20 @@
 import { spawn } from "node:child_process";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { ChatNode } from "../apps/chat/chat_node.ts";
-import { serveChat } from "../apps/chat/chat_page.ts";
-import { overUdp } from "../apps/chat/transports.ts";
-import { LiveFeed } from "../coordinator/ui/web/live_feed.ts";
-import { LiveRun } from "../coordinator/run/watch/live_run.ts";
-import { serveRun } from "../coordinator/run/watch/live_page.ts";
-import { Moderator } from "../apps/chat/core/moderation/moderator.ts";
-import { monotonicNowMs } from "../robots/platform/clock.ts";
-import { sleep } from "../robots/platform/deadline.ts";
-import { eventually } from "../test/support/eventually.ts";
-import { freePorts } from "../test/support/free_ports.ts";
-import type { Chromium, Page } from "./chromium.ts";
+import { ChatNode } from "../../apps/chat/chat_node.ts";
+import { serveChat } from "../../apps/chat/chat_page.ts";
+import { overUdp } from "../../apps/chat/transports.ts";
+import { LiveFeed } from "../../coordinator/ui/web/live_feed.ts";
+import { LiveRun } from "../../coordinator/run/watch/live_run.ts";
+import { serveRun } from "../../coordinator/run/watch/live_page.ts";
+import { Moderator } from "../../apps/chat/core/moderation/moderator.ts";
+import { monotonicNowMs } from "../../robots/platform/clock.ts";
+import { sleep } from "../../robots/platform/deadline.ts";
+import { eventually } from "../../test/support/eventually.ts";
+import { freePorts } from "../../test/support/free_ports.ts";
+import type { Chromium, Page } from "../chromium.ts";
 
-const HEARSAY = join(import.meta.dirname, "../bin/hearsay.mjs");
+const HEARSAY = join(import.meta.dirname, "../../bin/hearsay.mjs");
 
 /** Robots need so long to lose messages, learn of a cut and die. */
 const SETTLED_MS = 1500;

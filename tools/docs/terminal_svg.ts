@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Cell } from "../test/support/screen.ts";
+import type { Cell } from "../../test/support/screen.ts";
 import { drawRow } from "./terminal_row.ts";
 import { CELL_HEIGHT, CELL_WIDTH, FONT_SIZE, THEME } from "./terminal_theme.ts";
 

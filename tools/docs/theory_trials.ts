@@ -3,11 +3,11 @@
  *
  * @module
  */
-import { DEFAULT_SCENARIO } from "../coordinator/simulator/world/scenario.ts";
-import { simulate } from "../coordinator/simulator/world/simulate.ts";
-import { simulateVector } from "../coordinator/simulator/world/secret/vector.ts";
-import { type LossOf, lossPlan } from "../coordinator/simulator/world/secret/vector_loss.ts";
-import type { Exchange } from "../robots/engine/robot.ts";
+import { DEFAULT_SCENARIO } from "../../coordinator/simulator/world/scenario.ts";
+import { simulate } from "../../coordinator/simulator/world/simulate.ts";
+import { simulateVector } from "../../coordinator/simulator/world/secret/vector.ts";
+import { type LossOf, lossPlan } from "../../coordinator/simulator/world/secret/vector_loss.ts";
+import type { Exchange } from "../../robots/engine/robot.ts";
 
 export interface Trial {
   /**

@@ -3,14 +3,14 @@
  *
  * @module
  */
-import { planOfRow } from "../cli/glomers/plan.ts";
-import { rowsNamed } from "../coordinator/workbench/challenges/rows.ts";
-import { seedResult } from "../coordinator/workbench/challenges/challenge_result.ts";
-import type { Delivery, TestPlan, TopologyName } from "../coordinator/workbench/plan.ts";
-import type { TestOutcome } from "../coordinator/workbench/record/record.ts";
-import { testInVirtualTime } from "../coordinator/workbench/run/run_test.ts";
-import { figure, msOf } from "../coordinator/workbench/words.ts";
-import { PROGRAMS } from "../apps/glomers/programs.ts";
+import { planOfRow } from "../../cli/glomers/plan.ts";
+import { rowsNamed } from "../../coordinator/workbench/challenges/rows.ts";
+import { seedResult } from "../../coordinator/workbench/challenges/challenge_result.ts";
+import type { Delivery, TestPlan, TopologyName } from "../../coordinator/workbench/plan.ts";
+import type { TestOutcome } from "../../coordinator/workbench/record/record.ts";
+import { testInVirtualTime } from "../../coordinator/workbench/run/run_test.ts";
+import { figure, msOf } from "../../coordinator/workbench/words.ts";
+import { PROGRAMS } from "../../apps/glomers/programs.ts";
 import { markdownTable, withMadePart } from "./markdown_parts.ts";
 
 /** The tables show the medians. */

@@ -1,7 +1,7 @@
 /**
  * Makes docs/live.svg, the picture in the README: records a real run in a pseudo terminal.
  *
- * Run it with `node docs/record.ts`; it needs util-linux's `script`.
+ * Run it with `node tools/docs/record.ts`; it needs util-linux's `script`.
  *
  * @module
  */
@@ -12,12 +12,12 @@ import {
   inTerminal,
   noPseudoTerminal,
   type PseudoTerminal,
-} from "../test/support/pseudo_terminal.ts";
-import { type Cell, Screen } from "../test/support/screen.ts";
+} from "../../test/support/pseudo_terminal.ts";
+import { type Cell, Screen } from "../../test/support/screen.ts";
 import { type Picture, terminalSvg } from "./terminal_svg.ts";
 
-const ROOT = join(import.meta.dirname, "..");
-const TARGET = join(import.meta.dirname, "live.svg");
+const ROOT = join(import.meta.dirname, "../..");
+const TARGET = join(import.meta.dirname, "../../docs/live.svg");
 
 const ARGUMENTS = "run --robots 10 --loss 0.3 --kill-every-ms 300 --run demo".split(" ");
 

@@ -11,9 +11,9 @@ import {
   broadcastLine,
   LOGGINGS,
   logLine,
-} from "../../docs/choices_page.ts";
+} from "../../../tools/docs/choices_page.ts";
 
-const PAGE = readFileSync(join(import.meta.dirname, "../../docs/glomers.md"), "utf8");
+const PAGE = readFileSync(join(import.meta.dirname, "../../../docs/glomers.md"), "utf8");
 
 /** Those that can be looked at in a moment; `npm run choices` makes them all. */
 const QUICK = ["hub, 440 ms, --slack-ms 25", "hub, 1700 ms, --slack-ms 20"];

@@ -10,9 +10,9 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { build } from "rolldown";
-import { playgroundPage } from "../coordinator/simulator/playground/page.ts";
+import { playgroundPage } from "../../coordinator/simulator/playground/page.ts";
 
-const ROOT = join(import.meta.dirname, "..");
+const ROOT = join(import.meta.dirname, "../..");
 const FILE = join(ROOT, "docs/playground.html");
 
 /** Node's checksum, which is all that the simulator needs of Node. */

@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { classicPayloads } from "../coordinator/ui/recording/theory.ts";
-import { EXCHANGES, type Exchange } from "../robots/engine/robot.ts";
+import { classicPayloads } from "../../coordinator/ui/recording/theory.ts";
+import { EXCHANGES, type Exchange } from "../../robots/engine/robot.ts";
 import { type Axis, type Chart, type Panel, plotSvg, type Series } from "./plot.ts";
 import {
   type Loss,

@@ -5,10 +5,10 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 
-import { strictPage } from "../../docs/strict_page.ts";
+import { strictPage } from "../../../tools/docs/strict_page.ts";
 
 it("docs/strict.md is what npm run strict writes", () => {
-  expect(readFileSync(join(import.meta.dirname, "../../docs/strict.md"), "utf8")).toBe(
+  expect(readFileSync(join(import.meta.dirname, "../../../docs/strict.md"), "utf8")).toBe(
     strictPage(),
   );
 });

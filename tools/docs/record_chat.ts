@@ -1,21 +1,21 @@
 /**
  * Makes docs/chat.svg: records two people who chat in pseudo terminals while their network fails.
  *
- * Run it with `node docs/record_chat.ts`; it needs util-linux's `script`.
+ * Run it with `node tools/docs/record_chat.ts`; it needs util-linux's `script`.
  *
  * @module
  */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { sleep } from "../robots/platform/deadline.ts";
-import { eventually } from "../test/support/eventually.ts";
-import { freePorts } from "../test/support/free_ports.ts";
-import { inTerminal, type PseudoTerminal } from "../test/support/pseudo_terminal.ts";
-import { type Cell, Screen } from "../test/support/screen.ts";
+import { sleep } from "../../robots/platform/deadline.ts";
+import { eventually } from "../../test/support/eventually.ts";
+import { freePorts } from "../../test/support/free_ports.ts";
+import { inTerminal, type PseudoTerminal } from "../../test/support/pseudo_terminal.ts";
+import { type Cell, Screen } from "../../test/support/screen.ts";
 import { type Picture, terminalSvg } from "./terminal_svg.ts";
 
-const TARGET = join(import.meta.dirname, "chat.svg");
-const HEARSAY = join(import.meta.dirname, "../bin/hearsay.mjs");
+const TARGET = join(import.meta.dirname, "../../docs/chat.svg");
+const HEARSAY = join(import.meta.dirname, "../../bin/hearsay.mjs");
 
 const COLUMNS = 60;
 const ROWS = 20;

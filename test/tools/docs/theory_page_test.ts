@@ -10,18 +10,18 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { beforeAll, describe, expect, test } from "vitest";
-import { chartFiles } from "../../docs/theory_charts.ts";
-import { FULL_PLAN, type Plan, trialsOf } from "../../docs/theory_plan.ts";
-import { comparisons, RATIO_MAX, tablesOf, withTables } from "../../docs/theory_table.ts";
+import { chartFiles } from "../../../tools/docs/theory_charts.ts";
+import { FULL_PLAN, type Plan, trialsOf } from "../../../tools/docs/theory_plan.ts";
+import { comparisons, RATIO_MAX, tablesOf, withTables } from "../../../tools/docs/theory_table.ts";
 import {
   type Findings,
   runTrial,
   runTrials,
   type Trial,
   trialKey,
-} from "../../docs/theory_trials.ts";
+} from "../../../tools/docs/theory_trials.ts";
 
-const ROOT = join(import.meta.dirname, "../..");
+const ROOT = join(import.meta.dirname, "../../..");
 
 const TABLES = /<!-- begin: made[^]*<!-- end: made/;
 
@@ -39,7 +39,7 @@ const SMALL_PLAN: Plan = {
 };
 
 function experiments(...args: string[]): Promise<{ stdout: string; stderr: string }> {
-  return promisify(execFile)(process.execPath, [join(ROOT, "docs/experiments.ts"), ...args]);
+  return promisify(execFile)(process.execPath, [join(ROOT, "tools/docs/experiments.ts"), ...args]);
 }
 
 describe("what is measured", () => {

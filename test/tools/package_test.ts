@@ -6,7 +6,7 @@ import { existsSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { afterAll, beforeAll, describe, expect, inject, it } from "vitest";
 
-import { PUBLIC_MODULES } from "../../bin/entries.ts";
+import { PUBLIC_MODULES } from "../../tools/entries.ts";
 import type { RunResult } from "../../coordinator/run/observe/run_result.ts";
 import { eventually } from "../support/eventually.ts";
 import { freePorts } from "../support/free_ports.ts";
@@ -115,7 +115,7 @@ describe.each(["of these tests", ...NODES])("on the Node %s", (version) => {
 
   it("hearsay sim finds the bug in the system of docs/systems.md", async () => {
     const work = fresh();
-    work.write("counter.ts", readFileSync(join(ROOT, "docs/counter.ts"), "utf8"));
+    work.write("counter.ts", readFileSync(join(ROOT, "docs/examples/counter.ts"), "utf8"));
     const args = ["sim", "--system", "counter.ts", "--swarm", "--seeds", "1..100"];
     const { code, stdout } = await work.run("npx", "hearsay", ...args);
     expect(stdout).toMatch(/^smallest .* every_addition_counts /m);

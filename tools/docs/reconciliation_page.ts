@@ -3,9 +3,9 @@
  *
  * @module
  */
-import { FLOOR_BYTES_EACH } from "../coordinator/experiment/reconciliation.ts";
-import type { Finding } from "../coordinator/experiment/reconciliation_table.ts";
-import { STRATEGY_NAMES, type StrategyName } from "../robots/reconcile/strategy.ts";
+import { FLOOR_BYTES_EACH } from "../reconciliation/reconciliation.ts";
+import type { Finding } from "../reconciliation/reconciliation_table.ts";
+import { STRATEGY_NAMES, type StrategyName } from "../../robots/reconcile/strategy.ts";
 import { markdownTable, withMadePart } from "./markdown_parts.ts";
 import { type Axis, type Panel, plotSvg, type Series } from "./plot.ts";
 

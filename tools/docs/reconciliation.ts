@@ -8,7 +8,7 @@ import {
   FULL_PLAN,
   QUICK_PLAN,
   reconciliationFindings,
-} from "../coordinator/experiment/reconciliation_table.ts";
+} from "../reconciliation/reconciliation_table.ts";
 import { pageCommand } from "./page_command.ts";
 import {
   reconciliationChart,

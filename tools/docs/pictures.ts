@@ -12,8 +12,8 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { eventually } from "../test/support/eventually.ts";
-import { startChromium } from "./chromium.ts";
+import { eventually } from "../../test/support/eventually.ts";
+import { startChromium } from "../chromium.ts";
 import { pictureChat, pictureRun, pictureSilence } from "./live_pictures.ts";
 import { pictureOfScores } from "./scores_picture.ts";
 
@@ -27,14 +27,15 @@ interface Picture {
 }
 
 const WIDTH = 1200;
-const PLAYGROUND = pathToFileURL(join(import.meta.dirname, "playground.html")).href;
+const DOCS = join(import.meta.dirname, "../../docs");
+const PLAYGROUND = pathToFileURL(join(DOCS, "playground.html")).href;
 
 const folder = mkdtempSync(join(tmpdir(), "hearsay-pictures-"));
 const browser = await startChromium();
 try {
   const report = join(folder, "report.html");
   const flags = ["--words", "16", "--loss", "0.2", "--delay-ms", "10", "--seed", "4"];
-  const hearsay = join(import.meta.dirname, "../bin/hearsay.mjs");
+  const hearsay = join(import.meta.dirname, "../../bin/hearsay.mjs");
   execFileSync(process.execPath, [hearsay, "sim", ...flags, "--report", report]);
   const pictures: readonly Picture[] = [
     {
@@ -62,11 +63,11 @@ try {
     await page.keyboard.press("Home");
     for (let i = 0; i < round; i++) await page.keyboard.press("PageDown");
     await page.evaluate("new Promise((drawn) => requestAnimationFrame(() => setTimeout(drawn)))");
-    await page.screenshot({ path: join(import.meta.dirname, file) });
+    await page.screenshot({ path: join(DOCS, file) });
   }
-  await pictureRun(browser, folder, join(import.meta.dirname, "watch.png"));
-  await pictureSilence(browser, import.meta.dirname);
-  await pictureChat(browser, join(import.meta.dirname, "chat-page.png"));
+  await pictureRun(browser, folder, join(DOCS, "watch.png"));
+  await pictureSilence(browser, DOCS);
+  await pictureChat(browser, join(DOCS, "chat-page.png"));
   await pictureOfScores(browser);
 } finally {
   await browser.close();

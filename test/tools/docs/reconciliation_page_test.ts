@@ -7,21 +7,21 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { beforeAll, describe, expect, test } from "vitest";
-import { FLOOR_BYTES_EACH } from "../../coordinator/experiment/reconciliation.ts";
+import { FLOOR_BYTES_EACH } from "../../../tools/reconciliation/reconciliation.ts";
 import {
   type Finding,
   FULL_PLAN,
   QUICK_PLAN,
   reconciliationFindings,
-} from "../../coordinator/experiment/reconciliation_table.ts";
+} from "../../../tools/reconciliation/reconciliation_table.ts";
 import {
   reconciliationChart,
   reconciliationTables,
   withReconciliationTables,
-} from "../../docs/reconciliation_page.ts";
-import { STRATEGY_NAMES, type StrategyName } from "../../robots/reconcile/strategy.ts";
+} from "../../../tools/docs/reconciliation_page.ts";
+import { STRATEGY_NAMES, type StrategyName } from "../../../robots/reconcile/strategy.ts";
 
-const ROOT = join(import.meta.dirname, "../..");
+const ROOT = join(import.meta.dirname, "../../..");
 const PAGE = readFileSync(join(ROOT, "docs/reconciliation.md"), "utf8");
 
 let findings: Finding[];
@@ -86,7 +86,7 @@ describe("the page", () => {
 
 test("the command says what is wrong in one line", async () => {
   const command = promisify(execFile)(process.execPath, [
-    join(ROOT, "docs/reconciliation.ts"),
+    join(ROOT, "tools/docs/reconciliation.ts"),
     "--nonsense",
   ]);
   await expect(command).rejects.toMatchObject({

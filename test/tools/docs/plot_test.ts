@@ -4,7 +4,7 @@
  * @module
  */
 import { expect, test } from "vitest";
-import { type Chart, type Panel, plotSvg } from "../../docs/plot.ts";
+import { type Chart, type Panel, plotSvg } from "../../../tools/docs/plot.ts";
 
 const PANEL: Panel = {
   title: "a < b",

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Cell } from "../test/support/screen.ts";
+import type { Cell } from "../../test/support/screen.ts";
 import { attributesOf, CELL_HEIGHT, CELL_WIDTH, THEME } from "./terminal_theme.ts";
 
 const PARTS = Array.from("▏▎▍▌▋▊▉█");

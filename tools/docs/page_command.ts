@@ -7,6 +7,8 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 
+const DOCS = join(import.meta.dirname, "../../docs");
+
 export class PageFolder {
   readonly #folder: string;
 
@@ -22,7 +24,7 @@ export class PageFolder {
   /** Changes a page, or the one of docs/ where there is none yet. */
   update(name: string, change: (page: string) => string): void {
     const page = join(this.#folder, name);
-    const before = existsSync(page) ? page : join(import.meta.dirname, name);
+    const before = existsSync(page) ? page : join(DOCS, name);
     this.write(name, change(readFileSync(before, "utf8")));
   }
 }
@@ -54,7 +56,7 @@ It takes some minutes; the same files come out every time.
   --out FOLDER   writes there and not into docs/
 `);
     } else {
-      const folder = out ?? (quick ? undefined : import.meta.dirname);
+      const folder = out ?? (quick ? undefined : DOCS);
       await measure(quick, folder === undefined ? undefined : new PageFolder(folder));
     }
     process.exitCode = 0;

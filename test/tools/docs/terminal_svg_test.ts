@@ -2,8 +2,8 @@
  * Goal: the picture in the README plays without scripts, and shows its end where nothing plays.
  */
 import { expect, test } from "vitest";
-import { type Picture, terminalSvg } from "../../docs/terminal_svg.ts";
-import { Screen } from "../support/screen.ts";
+import { type Picture, terminalSvg } from "../../../tools/docs/terminal_svg.ts";
+import { Screen } from "../../support/screen.ts";
 
 const OPTIONS = { title: 'run "a" <b>', columns: 20, rows: 4 };
 

@@ -3,7 +3,7 @@
  * its own. The repository itself runs from source and needs none of it.
  *
  * ```sh
- * node bin/package.ts [DIR]      DIR must be absent or empty; the default, dist/, is replaced
+ * node tools/package.ts [DIR]      DIR must be absent or empty; the default, dist/, is replaced
  * ```
  *
  * @module
@@ -30,7 +30,7 @@ const AS_IT_IS = [
   "{apps,coordinator}/**/*.css",
   "docker-compose.yml",
   "docs/*.{html,jpg,md,png,svg}",
-  "docs/counter.ts",
+  "docs/examples/counter.ts",
   "LICENSE",
   "proto/gen/*",
   "README.md",

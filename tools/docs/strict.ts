@@ -7,4 +7,4 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { strictPage } from "./strict_page.ts";
 
-writeFileSync(join(import.meta.dirname, "strict.md"), strictPage());
+writeFileSync(join(import.meta.dirname, "../../docs/strict.md"), strictPage());

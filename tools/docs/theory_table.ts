@@ -11,8 +11,8 @@ import {
   leadingRounds,
   spread,
   spreadLossy,
-} from "../coordinator/ui/recording/theory.ts";
-import { EXCHANGES, type Exchange } from "../robots/engine/robot.ts";
+} from "../../coordinator/ui/recording/theory.ts";
+import { EXCHANGES, type Exchange } from "../../robots/engine/robot.ts";
 import { markdownTable, withMadePart } from "./markdown_parts.ts";
 import { type Loss, LOSSES, NO_LOSS, oneRumour, type Plan, WORD_COUNTS } from "./theory_plan.ts";
 import { type Findings, type Measured, type Trial, trialKey } from "./theory_trials.ts";

@@ -3,20 +3,20 @@
  *
  * @module
  */
-import { counter } from "../coordinator/workbench/checkers/counter.ts";
+import { counter } from "../../coordinator/workbench/checkers/counter.ts";
 import type {
   HistoryEvent,
   Judgement,
   Verdict,
-} from "../coordinator/workbench/checkers/history.ts";
-import { kafka } from "../coordinator/workbench/checkers/kafka/kafka.ts";
-import { setFull } from "../coordinator/workbench/checkers/set_full.ts";
-import { checkListAppend } from "../coordinator/workbench/checkers/transactions/list_append.ts";
-import type { ConsistencyModel } from "../coordinator/workbench/checkers/transactions/models.ts";
-import { checkRwRegister } from "../coordinator/workbench/checkers/transactions/rw_register.ts";
-import { uniqueIds } from "../coordinator/workbench/checkers/unique_ids.ts";
+} from "../../coordinator/workbench/checkers/history.ts";
+import { kafka } from "../../coordinator/workbench/checkers/kafka/kafka.ts";
+import { setFull } from "../../coordinator/workbench/checkers/set_full.ts";
+import { checkListAppend } from "../../coordinator/workbench/checkers/transactions/list_append.ts";
+import type { ConsistencyModel } from "../../coordinator/workbench/checkers/transactions/models.ts";
+import { checkRwRegister } from "../../coordinator/workbench/checkers/transactions/rw_register.ts";
+import { uniqueIds } from "../../coordinator/workbench/checkers/unique_ids.ts";
 import { markdownTable } from "./markdown_parts.ts";
-import { casesOf } from "../test/coordinator/workbench/checkers/oracle.ts";
+import { casesOf } from "../../test/coordinator/workbench/checkers/oracle.ts";
 
 const HEAD = `# What strict sees
 
