@@ -2,7 +2,7 @@
  * Goal: the house stays as ARCHITECTURE.md draws it, and the rules that hold it can fail.
  */
 import { globSync, readFileSync } from "node:fs";
-import { join, sep } from "node:path";
+import { join, posix, sep } from "node:path";
 import { describe, expect, it } from "vitest";
 
 import { type Files, violationsOf } from "./support/architecture.ts";
@@ -10,9 +10,12 @@ import { type Files, violationsOf } from "./support/architecture.ts";
 const ROOT = join(import.meta.dirname, "..");
 
 function project(): Files {
-  const paths = globSync("{robots,coordinator,proto,test,bench,bin,docs}/**/*.{ts,mjs,js}", {
-    cwd: ROOT,
-  });
+  const paths = globSync(
+    "{robots,coordinator,apps,cli,tools,proto,test,bench,bin,docs}/**/*.{ts,mjs,js}",
+    {
+      cwd: ROOT,
+    },
+  );
   const files = paths.map((path) => [
     path.replaceAll(sep, "/"),
     readFileSync(join(ROOT, path), "utf8"),
@@ -29,12 +32,18 @@ function said(files: Record<string, string>, header = HEADER): string[] {
   );
 }
 
+/** Returns whether the rules allow a file in directory `from` to import one in `to`. */
+function allowsImport(from: string, to: string): boolean {
+  const source = `import "./${posix.relative(from, to)}/b.ts";`;
+  return said({ [`${from}/a.ts`]: source, [`${to}/b.ts`]: "" }).length === 0;
+}
+
 describe("this project", () => {
   const files = project();
 
   it("is looked at as a whole", () => {
     expect(files.has("robots/engine/robot.ts")).toBe(true);
-    expect(files.has("coordinator/cli/main.ts")).toBe(true);
+    expect(files.has("cli/main.ts")).toBe(true);
     expect(files.has("bin/hearsay.mjs")).toBe(true);
     expect(files.has("proto/gen/hearsay.js")).toBe(true);
     expect(files.size).toBeGreaterThan(100);
@@ -74,18 +83,41 @@ describe("direction of imports", () => {
   it("lets scores and chat use the mesh and not each other, and the coordinator all robots", () => {
     expect(
       said({
-        "robots/chat/a.ts": `import { x } from "../mesh/b.ts"; import "../scores/e.ts";`,
-        "robots/scores/e.ts": "",
+        "apps/chat/a.ts": `import { x } from "../../robots/mesh/b.ts"; import "../scores/e.ts";`,
+        "apps/scores/e.ts": "",
         "robots/mesh/b.ts": `import { x } from "../../coordinator/run/c.ts";`,
         "robots/mod.ts": `export * from "./mesh/b.ts";`,
         "coordinator/run/c.ts": `import "../../robots/mod.ts"; import "../../robots/crdt/d.ts";`,
         "robots/crdt/d.ts": "",
       }),
     ).toEqual([
-      "robots/chat/a.ts: it must not import robots/scores/e.ts",
+      "apps/chat/a.ts: it must not import apps/scores/e.ts",
       "robots/mesh/b.ts: imports in a circle: robots/mesh/b.ts -> coordinator/run/c.ts -> robots/mod.ts -> robots/mesh/b.ts",
       "robots/mesh/b.ts: it must not import coordinator/run/c.ts",
     ]);
+  });
+
+  it.each([
+    ["bench", "tools"],
+    ["tools", "cli"],
+    ["cli", "apps/chat"],
+    ["apps/chat", "apps/chat/core"],
+    ["apps/chat", "coordinator/workbench"],
+    ["coordinator/workbench/challenges", "coordinator/workbench"],
+    ["coordinator/workbench", "coordinator/simulator"],
+    ["coordinator/simulator", "coordinator/run"],
+    ["coordinator/run", "coordinator/ui"],
+    ["coordinator/ui", "robots/process"],
+  ])("allows %s to import %s and rejects the reverse", (high, low) => {
+    expect(allowsImport(high, low)).toBe(true);
+    expect(allowsImport(low, high)).toBe(false);
+  });
+
+  it.each([
+    ["apps/scores/core", "coordinator/ui"],
+    ["coordinator/simulator/invariants", "coordinator/run/policy"],
+  ])("rejects an import by %s of the lower layer %s", (from, to) => {
+    expect(allowsImport(from, to)).toBe(false);
   });
 
   it("gives every file of the coordinator a room", () => {
@@ -100,16 +132,16 @@ describe("direction of imports", () => {
       "robots/engine/a.ts: it must not import proto/gen/hearsay.js",
     ]);
     expect(said({ ...gen, "robots/transport/a.ts": source })).toEqual([]);
-    expect(said({ ...gen, "coordinator/checkers/a.ts": source })).toEqual([
-      "coordinator/checkers/a.ts: it must not import proto/gen/hearsay.js",
-    ]);
+    expect(
+      said({ ...gen, "coordinator/workbench/checkers/a.ts": source.replace("../", "../../") }),
+    ).toEqual(["coordinator/workbench/checkers/a.ts: it must not import proto/gen/hearsay.js"]);
   });
 
   it("keeps checkers from the rest of the coordinator", () => {
-    const source = `import "../run/run.ts"; import "../../robots/engine/b.ts";`;
+    const source = `import "../../run/run.ts"; import "../../../robots/engine/b.ts";`;
     const others = { "coordinator/run/run.ts": "", "robots/engine/b.ts": "" };
-    expect(said({ "coordinator/checkers/a.ts": source, ...others })).toEqual([
-      "coordinator/checkers/a.ts: it must not import coordinator/run/run.ts",
+    expect(said({ "coordinator/workbench/checkers/a.ts": source, ...others })).toEqual([
+      "coordinator/workbench/checkers/a.ts: it must not import coordinator/run/run.ts",
     ]);
   });
 
@@ -192,7 +224,7 @@ describe("purity", () => {
       "robots/crdt",
       "robots/reconcile",
       "robots/engine",
-      "coordinator/checkers",
+      "coordinator/workbench/checkers",
     ]) {
       const source = `import type { x } from "${specifier}";`;
       expect(said({ [`${room}/a.ts`]: source })).toEqual([
@@ -228,7 +260,9 @@ describe("names of keys", () => {
     (text) => {
       expect(said({ "coordinator/a.ts": `const key = ${text};` })).toHaveLength(1);
       expect(said({ "robots/runtime/a.ts": `const key = ${text};` })).toHaveLength(1);
-      expect(said({ "coordinator/redis/keys.ts": `const key = ${text};` })).toEqual([]);
+      expect(said({ "apps/chat/a.ts": `const key = ${text};` })).toHaveLength(1);
+      expect(said({ "cli/a.ts": `const key = ${text};` })).toHaveLength(1);
+      expect(said({ "robots/redis/keys.ts": `const key = ${text};` })).toEqual([]);
     },
   );
 
@@ -239,24 +273,24 @@ describe("names of keys", () => {
 });
 
 describe("start-up of a robot", () => {
-  const program = "coordinator/robot_process/main.ts";
+  const program = "robots/main.ts";
 
   it("loads no package that it does not need, by whatever way", () => {
     const files = {
-      [program]: `import "./a.ts";`,
-      "coordinator/robot_process/a.ts": `export { type X } from "./b.ts";`,
-      "coordinator/robot_process/b.ts": `import { z } from "zod/mini";`,
+      [program]: `import "./process/a.ts";`,
+      "robots/process/a.ts": `export { type X } from "./b.ts";`,
+      "robots/process/b.ts": `import { z } from "zod/mini";`,
     };
     expect(said(files)).toEqual([
-      `${program}: it must not load zod/mini: ${program} -> coordinator/robot_process/a.ts -> coordinator/robot_process/b.ts`,
+      `${program}: it must not load zod/mini: ${program} -> robots/process/a.ts -> robots/process/b.ts`,
     ]);
   });
 
   it("may know types of such packages, and load some of them later", () => {
     const files = {
-      [program]: `import type { Job } from "bullmq"; import type { A } from "./a.ts"; await import("./b.ts");`,
-      "coordinator/robot_process/a.ts": `import "commander";`,
-      "coordinator/robot_process/b.ts": `import "zod";`,
+      [program]: `import type { Job } from "bullmq"; import type { A } from "./process/a.ts"; await import("./process/b.ts");`,
+      "robots/process/a.ts": `import "commander";`,
+      "robots/process/b.ts": `import "zod";`,
     };
     expect(said(files)).toEqual([]);
   });
@@ -276,6 +310,7 @@ describe("looks", () => {
         "robots/crdt/a.ts: it must begin with a doc comment that has @module",
       ]);
     }
+    expect(said({ "apps/chat/a.ts": "", "cli/a.ts": "" }, "")).toHaveLength(2);
     expect(said({ "test/a_test.ts": "f();" }, "")).toEqual([]);
   });
 });

@@ -19,47 +19,53 @@ const FLOORS: readonly (readonly string[])[] = [
   ["robots/node"],
   ["robots/gossip"],
   // Rooms side by side never see each other.
-  ["robots/secret", "robots/glomers", "robots/mesh"],
-  ["robots/scores", "robots/chat"],
-  ["robots/mod.ts"],
-  ["coordinator/checkers", "coordinator/web"],
-  ["coordinator/invariants", "coordinator/policy"],
-  ["coordinator/simulation", "coordinator/redis"],
-  [
-    "coordinator/robot_process",
-    "coordinator/observe",
-    "coordinator/redis_server",
-    "coordinator/bullmq",
-  ],
-  ["coordinator/host", "coordinator/experiment"],
-  ["coordinator/nemesis"],
-  ["coordinator/workbench", "coordinator/watch"],
-  [
-    "coordinator/run",
-    "coordinator/glomers",
-    "coordinator/playground",
-    "coordinator/scores",
-    "coordinator/chat",
-  ],
-  ["coordinator/cli"],
+  ["robots/secret", "robots/mesh"],
+  ["robots/redis", "robots/mod.ts"],
+  ["robots/process"],
+  ["robots/main.ts"],
+  ["coordinator/ui/terminal", "coordinator/ui/web"],
+  ["coordinator/ui"],
+  ["coordinator/run/policy"],
+  ["coordinator/run/bullmq", "coordinator/run/observe", "coordinator/run/redis_server"],
+  ["coordinator/run/host"],
+  ["coordinator/run/nemesis"],
+  ["coordinator/run/watch"],
+  ["coordinator/run"],
+  ["coordinator/simulator/invariants"],
+  ["coordinator/simulator/world"],
+  ["coordinator/simulator/experiment"],
+  ["coordinator/simulator"],
+  ["coordinator/workbench/checkers"],
+  ["coordinator/workbench"],
+  ["coordinator/workbench/challenges"],
+  ["apps/chat", "apps/glomers", "apps/scores"],
+  ["cli"],
 ];
+
+/** Published source directories. tools/ and bench/ are above them and may import any layer. */
+const SOURCES = ["robots", "coordinator", "apps", "cli"];
+
+/** Application logic that may import only its own directory, robots/ and the wire format. */
+const APP_CORES = ["apps/chat/core", "apps/glomers", "apps/scores/core"];
 
 /** Generated code about bytes: this floor and those above know bytes, those below do not. */
 const WIRE = "proto/gen";
 const WIRE_FLOOR = floorOf("robots/transport");
 
+/** Data types and interfaces that checkers may import. */
+const CONTRACTS = ["robots/crdt", "robots/reconcile", "robots/engine"];
+
 /** Rooms without time, chance or I/O. */
 const PURE = [
-  "robots/crdt",
-  "robots/reconcile",
-  "robots/engine",
-  "coordinator/checkers",
-  "coordinator/invariants",
-  "coordinator/policy",
+  ...CONTRACTS,
+  "coordinator/workbench/checkers",
+  "coordinator/simulator/invariants",
+  "coordinator/run/policy",
+  "robots/secret/winner_protocol.ts",
 ];
 
 /** They know the contracts of what they judge, and not its code. */
-const JUDGES = ["coordinator/checkers", "coordinator/invariants"];
+const JUDGES = ["coordinator/workbench/checkers", "coordinator/simulator/invariants"];
 
 /** Packages that are pure themselves. */
 const PURE_PACKAGES = ["pure-rand"];
@@ -90,17 +96,17 @@ const IMPURE = [
 ];
 
 /** Where values of other people's nodes go through. Only `robots/engine/json.ts` keeps their numbers exact. */
-const EXACT = ["robots/node", "robots/glomers", "coordinator/workbench", "coordinator/checkers"];
+const EXACT = ["robots/node", "apps/glomers", "coordinator/workbench"];
 
 /** Only this file knows what a key in Redis is called. */
-const KEYS = "coordinator/redis/keys.ts";
+const KEYS = "robots/redis/keys.ts";
 
 /** The beginning of a key. In messages to people a space follows: `hearsay: cannot …`. */
 const KEY_BEGINNING = /hearsay:(?! )/;
 
 /** A hundred of these may start at once, so they load no more than they need. */
 const START_UP = {
-  program: "coordinator/robot_process/main.ts",
+  program: "robots/main.ts",
   packages: ["bullmq", "zod", "commander"],
 };
 
@@ -146,7 +152,7 @@ function looks({ path, source }: Parsed): string[] {
   const names = path.replace(/\.[a-z.]+$/, "").split("/");
   if (!names.every((name) => SNAKE_CASE.test(name)))
     found.push(`${path}: its name must be snake_case`);
-  if (isIn(path, ["robots", "coordinator"]) && !MODULE_HEADER.test(source)) {
+  if (isIn(path, SOURCES) && !MODULE_HEADER.test(source)) {
     found.push(`${path}: it must begin with a doc comment that has @module`);
   }
   return found;
@@ -170,7 +176,7 @@ function roundedNumbers({ path, syntax }: Parsed): string[] {
 }
 
 function keyNames({ path, syntax }: Parsed): string[] {
-  if (path === KEYS || !isIn(path, ["robots", "coordinator"])) return [];
+  if (path === KEYS || !isIn(path, SOURCES)) return [];
   return syntax.texts
     .filter((text) => KEY_BEGINNING.test(text))
     .map((text) => `${path}: only ${KEYS} names keys of Redis: ${JSON.stringify(text)}`);
@@ -189,15 +195,17 @@ function badImport(path: string, specifier: string, files: Files): string[] {
 
 function mayImport(path: string, target: string): boolean {
   // Tests look at everything; the tools that draw the docs borrow their screen.
-  if (isIn(target, ["test"])) return isIn(path, ["test", "docs"]);
+  if (isIn(target, ["test"])) return isIn(path, ["test", "tools"]);
   if (isIn(target, ["bench"])) return isIn(path, ["test", "bench"]);
-  if (!isIn(path, ["robots", "coordinator"])) return true;
+  if (!isIn(path, SOURCES)) return true;
   const floor = floorOf(path);
   if (isIn(target, [WIRE])) return floor >= WIRE_FLOOR && !isIn(path, PURE);
   const targetFloor = floorOf(target);
   if (targetFloor < 0) return false;
-  if (isIn(path, JUDGES) && !isIn(target, PURE)) return false;
-  return targetFloor < floor || (targetFloor === floor && roomOf(path) === roomOf(target));
+  const core = APP_CORES.find((directory) => isIn(path, [directory]));
+  if (core !== undefined) return isIn(target, [core, "robots"]);
+  if (roomOf(path) === roomOf(target)) return true;
+  return isIn(path, JUDGES) ? isIn(target, CONTRACTS) : targetFloor < floor;
 }
 
 /** Files that import each other, also through others; types count, as a house has no such stairs. */
@@ -269,11 +277,15 @@ function isIn(path: string, rooms: readonly string[]): boolean {
   return rooms.some((room) => path === room || path.startsWith(`${room}/`));
 }
 
+/** Returns the most specific entry of the layer table that contains `path`. */
 function roomOf(path: string): string | undefined {
-  return FLOORS.flat().find((room) => isIn(path, [room]));
+  return FLOORS.flat()
+    .filter((room) => isIn(path, [room]))
+    .sort((a, b) => b.length - a.length)[0];
 }
 
 /** -1 outside the house. */
 function floorOf(path: string): number {
-  return FLOORS.findIndex((rooms) => isIn(path, rooms));
+  const room = roomOf(path);
+  return room === undefined ? -1 : FLOORS.findIndex((rooms) => rooms.includes(room));
 }
