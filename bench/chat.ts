@@ -79,25 +79,25 @@ async function moderation({ quick, progress }: BenchContext): Promise<Row> {
 
 async function storage({ quick, progress }: BenchContext): Promise<Row[]> {
   // Not in /tmp, which may be memory.
-  const folder = mkdtempSync(join(import.meta.dirname, "bench-chat-"));
-  const lines = join(folder, "lines");
+  const directory = mkdtempSync(join(import.meta.dirname, "bench-chat-"));
+  const lines = join(directory, "lines");
   const events = Array.from({ length: MESSAGES }, (_, i) => messageOf(i));
   try {
     const rounds = quick ? 1 : 5;
     progress("acknowledged messages");
     const said = await inTurns(rounds, {
-      ours: () => perSecond(MESSAGES, wallMs, () => say(join(folder, "said"), events)),
+      ours: () => perSecond(MESSAGES, wallMs, () => say(join(directory, "said"), events)),
       lines: () => perSecond(LINES, wallMs, () => writeLines(lines, events.slice(0, LINES), 1)),
     });
     writeLines(lines, events, MESSAGES);
     progress("start");
     const started = await inTurns(rounds, {
-      ours: () => cpuOf(() => start(readJournal(join(folder, "said")))),
+      ours: () => cpuOf(() => start(readJournal(join(directory, "said")))),
       lines: () => cpuOf(() => start(readLines(lines))),
     });
     progress("search");
     const found = await inTurns(rounds, {
-      ours: () => cpuOf(() => search(readJournal(join(folder, "said")))),
+      ours: () => cpuOf(() => search(readJournal(join(directory, "said")))),
       lines: () => cpuOf(() => search(readLines(lines))),
     });
     progress("rewind");
@@ -113,13 +113,13 @@ async function storage({ quick, progress }: BenchContext): Promise<Row[]> {
       rewindRow(events, quick ? 20 : 200),
     ];
   } finally {
-    rmSync(folder, { recursive: true });
+    rmSync(directory, { recursive: true });
   }
 }
 
-async function say(folder: string, events: readonly ChatEvent[]): Promise<void> {
-  rmSync(folder, { recursive: true, force: true });
-  const journal = await ChatJournal.open(folder);
+async function say(directory: string, events: readonly ChatEvent[]): Promise<void> {
+  rmSync(directory, { recursive: true, force: true });
+  const journal = await ChatJournal.open(directory);
   let next = 0;
   const write = async (): Promise<void> => {
     while (next < events.length) {

@@ -67,7 +67,7 @@ async function run({ quick, progress }: BenchContext): Promise<Row[]> {
 }
 
 function messages(): [string, WireMessage][] {
-  const head = { from: "r7", boot: 1, seq: 1234, lamport: 5678 };
+  const head = { from: "r7", generation: 1, seq: 1234, lamport: 5678 };
   const known = new Uint8Array(WORDS / 8).fill(0b1010_0110);
   const update = Array.from({ length: 8 }, (_, i) => ({
     index: 60 * i + 1,

@@ -10,7 +10,7 @@ const { Envelope, Summary, Update } = hearsay.v1;
 
 export interface WireMessage {
   readonly from: string;
-  readonly boot: number;
+  readonly generation: number;
   readonly seq: number;
   readonly lamport: number;
   readonly wantsUpdate: boolean;
@@ -37,10 +37,10 @@ export interface WireCodec {
 
 /** Generated code, an envelope around a summary or an update, as robots use it. */
 export const protobuf: WireCodec = {
-  encode({ from, boot, seq, lamport, wantsUpdate, offersUpdate, summary, update }) {
+  encode({ from, generation, seq, lamport, wantsUpdate, offersUpdate, summary, update }) {
     return Envelope.encode({
       from,
-      boot,
+      generation,
       seq,
       lamport,
       wantsUpdate,
@@ -50,11 +50,11 @@ export const protobuf: WireCodec = {
     }).finish(true);
   },
   decode(bytes) {
-    const { from, boot, seq, lamport, wantsUpdate, offersUpdate, summary, update } =
+    const { from, generation, seq, lamport, wantsUpdate, offersUpdate, summary, update } =
       Envelope.decode(bytes);
     return {
       from,
-      boot,
+      generation,
       seq,
       lamport,
       wantsUpdate,
@@ -72,10 +72,10 @@ interface JsonMessage extends Omit<WireMessage, "summary" | "update"> {
 }
 
 export const json: WireCodec = {
-  encode({ from, boot, seq, lamport, wantsUpdate, offersUpdate, summary, update }) {
+  encode({ from, generation, seq, lamport, wantsUpdate, offersUpdate, summary, update }) {
     const message: JsonMessage = {
       from,
-      boot,
+      generation,
       seq,
       lamport,
       wantsUpdate,
@@ -87,12 +87,11 @@ export const json: WireCodec = {
   },
   decode(bytes) {
     const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
-    const { from, boot, seq, lamport, wantsUpdate, offersUpdate, summary, update } = JSON.parse(
-      buffer.toString(),
-    ) as JsonMessage;
+    const { from, generation, seq, lamport, wantsUpdate, offersUpdate, summary, update } =
+      JSON.parse(buffer.toString()) as JsonMessage;
     return {
       from,
-      boot,
+      generation,
       seq,
       lamport,
       wantsUpdate,

@@ -12,10 +12,10 @@ const SCRATCH_BYTES = 65_536;
 const scratch = new Uint8Array(SCRATCH_BYTES);
 
 export const handwritten: WireCodec = {
-  encode({ from, boot, seq, lamport, wantsUpdate, offersUpdate, summary, update }) {
+  encode({ from, generation, seq, lamport, wantsUpdate, offersUpdate, summary, update }) {
     let at = writePair(0x0a, from.length, 0);
     for (let i = 0; i < from.length; i++) scratch[at++] = from.charCodeAt(i);
-    at = writePair(0x10, boot, at);
+    at = writePair(0x10, generation, at);
     at = writePair(0x18, seq, at);
     at = writePair(0x20, lamport, at);
     if (wantsUpdate) at = writePair(0x28, 1, at);
@@ -27,7 +27,7 @@ export const handwritten: WireCodec = {
   decode(bytes) {
     const reader = { bytes, at: 0 };
     let from = "";
-    let boot = 0;
+    let generation = 0;
     let seq = 0;
     let lamport = 0;
     let wantsUpdate = false;
@@ -38,7 +38,7 @@ export const handwritten: WireCodec = {
       const tag = bytes[reader.at++]!;
       const value = readVarint(reader);
       if (tag === 0x0a) from = readText(reader, value);
-      else if (tag === 0x10) boot = value;
+      else if (tag === 0x10) generation = value;
       else if (tag === 0x18) seq = value;
       else if (tag === 0x20) lamport = value;
       else if (tag === 0x28) wantsUpdate = value === 1;
@@ -46,7 +46,7 @@ export const handwritten: WireCodec = {
       else if (tag === 0x3a) summary = readSummary(reader);
       else update = readUpdate(reader, reader.at + value);
     }
-    return { from, boot, seq, lamport, wantsUpdate, offersUpdate, summary, update };
+    return { from, generation, seq, lamport, wantsUpdate, offersUpdate, summary, update };
   },
 };
 

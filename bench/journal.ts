@@ -37,22 +37,23 @@ export const journal: Benchmark = {
 
 async function run({ quick, progress }: BenchContext): Promise<Row[]> {
   // Not in /tmp, which may be memory.
-  const folder = mkdtempSync(join(import.meta.dirname, "bench-journal-"));
-  const lines = join(folder, "lines");
+  const directory = mkdtempSync(join(import.meta.dirname, "bench-journal-"));
+  const lines = join(directory, "lines");
   try {
     const rounds = quick ? 1 : 7;
     progress("acknowledged records");
     const acknowledged = await inTurns(rounds, {
-      ours: () => perSecond(ACKNOWLEDGED, wallMs, () => acknowledge(join(folder, "acknowledged"))),
+      ours: () =>
+        perSecond(ACKNOWLEDGED, wallMs, () => acknowledge(join(directory, "acknowledged"))),
       lines: () => perSecond(LINES, wallMs, () => writeLines(lines, LINES, 1)),
     });
     progress(`${RECORDS} records`);
     const written = await inTurns(rounds, {
-      ours: () => perSecond(RECORDS, cpuMs, () => append(join(folder, "appended"))),
+      ours: () => perSecond(RECORDS, cpuMs, () => append(join(directory, "appended"))),
       lines: () => perSecond(RECORDS, cpuMs, () => writeLines(lines, RECORDS, RECORDS)),
     });
     const read = await inTurns(rounds, {
-      ours: () => perSecond(RECORDS, cpuMs, () => readAll(join(folder, "appended"))),
+      ours: () => perSecond(RECORDS, cpuMs, () => readAll(join(directory, "appended"))),
       lines: () => perSecond(RECORDS, cpuMs, () => readLines(lines)),
     });
     return [
@@ -61,13 +62,13 @@ async function run({ quick, progress }: BenchContext): Promise<Row[]> {
       row(`${RECORDS} read by the next life`, read, "lines"),
     ];
   } finally {
-    rmSync(folder, { recursive: true });
+    rmSync(directory, { recursive: true });
   }
 }
 
-async function acknowledge(folder: string): Promise<void> {
-  rmSync(folder, { recursive: true, force: true });
-  const opened = await openJournal(folder);
+async function acknowledge(directory: string): Promise<void> {
+  rmSync(directory, { recursive: true, force: true });
+  const opened = await openJournal(directory);
   const write = async (): Promise<void> => {
     for (let i = 0; i < ACKNOWLEDGED / WRITERS; i++) {
       opened.append(RECORD);
@@ -78,15 +79,15 @@ async function acknowledge(folder: string): Promise<void> {
   await opened.close();
 }
 
-async function append(folder: string): Promise<void> {
-  rmSync(folder, { recursive: true, force: true });
-  const opened = await openJournal(folder);
+async function append(directory: string): Promise<void> {
+  rmSync(directory, { recursive: true, force: true });
+  const opened = await openJournal(directory);
   for (let i = 0; i < RECORDS; i++) opened.append(RECORD);
   await opened.close();
 }
 
-async function readAll(folder: string): Promise<void> {
-  const opened = await openJournal(folder);
+async function readAll(directory: string): Promise<void> {
+  const opened = await openJournal(directory);
   let count = 0;
   for (const record of opened.records) count += record.length / RECORD.length;
   await opened.close();

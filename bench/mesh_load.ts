@@ -131,7 +131,7 @@ async function manyWrites({ quick, progress }: BenchContext): Promise<Row[]> {
 async function startRow({ quick, progress }: BenchContext): Promise<Row> {
   progress("starts");
   const plain = writePlainJavascript();
-  const { href } = pathToFileURL(join(plain.folder, "robots/mesh/mod.js"));
+  const { href } = pathToFileURL(join(plain.directory, "robots/mesh/mod.js"));
   const programs = {
     ours: `import { Mesh } from "${href}"; await Mesh.open({ id: "a" }); process.exit();`,
     socket: `import { createSocket } from "node:dgram"; createSocket("udp4").bind(0, () => process.exit());`,

@@ -47,7 +47,7 @@ export const pages: Benchmark = {
 
 async function run({ quick, progress }: BenchContext): Promise<Row[]> {
   const browser = await startChromium();
-  const folder = mkdtempSync(join(tmpdir(), "hearsay-bench-"));
+  const directory = mkdtempSync(join(tmpdir(), "hearsay-bench-"));
   const rounds = quick ? 1 : 5;
   try {
     progress("the playground");
@@ -57,7 +57,7 @@ async function run({ quick, progress }: BenchContext): Promise<Row[]> {
     const robots = await repeated(rounds, () => frames(browser, `${PLAYGROUND}#robots=1000`));
     const nothing = await repeated(rounds, () => frames(browser, "data:text/html,<p>a"));
     progress("a million events");
-    const file = join(folder, "million.html");
+    const file = join(directory, "million.html");
     writeFileSync(file, millionEvents());
     const report = pathToFileURL(file).href;
     const viewMs = await repeated(rounds, () => timeUntil(browser, report, "#rings"));
@@ -97,7 +97,7 @@ async function run({ quick, progress }: BenchContext): Promise<Row[]> {
     ];
   } finally {
     await browser.close();
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(directory, { recursive: true, force: true });
   }
 }
 

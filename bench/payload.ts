@@ -24,7 +24,7 @@ export const bytesCodec: ReplicaCodec<Uint8Array, Uint8Array> = {
 export function payloadMessage(seq: number, update: Uint8Array): Message<Uint8Array, Uint8Array> {
   return {
     from: SENDER,
-    boot: 1,
+    generation: 1,
     seq,
     lamport: seq,
     wantsUpdate: false,

@@ -24,26 +24,26 @@ export interface PlainProgram {
   /** Of a robot. */
   readonly path: string;
   /** Where all modules are. */
-  readonly folder: string;
+  readonly directory: string;
   readonly remove: () => void;
 }
 
 export function writePlainJavascript(): PlainProgram {
-  const folder = mkdtempSync(join(tmpdir(), "hearsay-bench-"));
-  const remove = (): void => rmSync(folder, { recursive: true, force: true });
+  const directory = mkdtempSync(join(tmpdir(), "hearsay-bench-"));
+  const remove = (): void => rmSync(directory, { recursive: true, force: true });
   process.once("exit", remove);
   quietly(() => {
     for (const path of globSync("{robots,coordinator,apps,cli}/**/*.ts", { cwd: ROOT })) {
       const source = readFileSync(join(ROOT, path), "utf8");
       const code = stripTypeScriptTypes(source).replaceAll(IMPORT, '$1$2.js"');
-      write(join(folder, path.replace(/\.ts$/, ".js")), code);
+      write(join(directory, path.replace(/\.ts$/, ".js")), code);
     }
   });
   const wire = "proto/gen/hearsay.js";
-  write(join(folder, wire), readFileSync(join(ROOT, wire), "utf8"));
-  write(join(folder, "package.json"), '{ "type": "module" }\n');
-  symlinkSync(join(ROOT, "node_modules"), join(folder, "node_modules"));
-  return { path: join(folder, "robots/main.js"), folder, remove };
+  write(join(directory, wire), readFileSync(join(ROOT, wire), "utf8"));
+  write(join(directory, "package.json"), '{ "type": "module" }\n');
+  symlinkSync(join(ROOT, "node_modules"), join(directory, "node_modules"));
+  return { path: join(directory, "robots/main.js"), directory, remove };
 }
 
 function write(path: string, content: string): void {

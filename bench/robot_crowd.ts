@@ -39,7 +39,7 @@ export class RobotCrowd {
   readonly #commands: Redis;
   readonly #children = new Set<ChildProcess>();
   readonly #waiting = new Map<RobotId, (atMs: number) => void>();
-  #boot = 0;
+  #generation = 0;
   #monitor: Redis | undefined;
   readonly #killAll = (): void => {
     for (const child of this.#children) child.kill("SIGKILL");
@@ -84,12 +84,12 @@ export class RobotCrowd {
     const robot = placeName(index);
     const { promise: ready, resolve } = Promise.withResolvers<number>();
     this.#waiting.set(robot, resolve);
-    this.#boot += 1;
+    this.#generation += 1;
     const settings: ChildSettings = {
       redisUrl: this.#redisUrl,
       run: this.#run,
       robot,
-      boot: this.#boot,
+      generation: this.#generation,
       host: "bench",
       hasShare: true,
       dir: tmpdir(),

@@ -6,7 +6,7 @@
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { ScoresServer } from "../apps/scores/server.ts";
 import { KvMap } from "../robots/crdt/kv_map.ts";
-import { lifeName } from "../robots/crdt/lives.ts";
+import { generationName } from "../robots/crdt/lives.ts";
 import { encodeValue } from "../robots/mesh/values.ts";
 import { sleep } from "../robots/platform/deadline.ts";
 import type { Transport } from "../robots/transport/transport.ts";
@@ -91,7 +91,7 @@ export async function trafficRows({ quick, progress }: BenchContext): Promise<Ro
   progress("one is away");
   pair.isCut = true;
   // The same writes as the node keeps them.
-  const lacked = new KvMap(lifeName({ id: "node1", life: Date.now() }));
+  const lacked = new KvMap(generationName({ id: "node1", generation: Date.now() }));
   const count = WRITES_PER_SECOND * (quick ? 10 : 60);
   for (let i = 0; i < count; i++) {
     const key = `player${(i * 7919) % PLAYERS}`;

@@ -37,7 +37,11 @@ export async function listen(
       return socket.address().port;
     }
     default: {
-      const transport = await openUdpTransport({ self: RECEIVER, life: "1", ...keysOf(name) });
+      const transport = await openUdpTransport({
+        self: RECEIVER,
+        generation: "1",
+        ...keysOf(name),
+      });
       await transport.start({ message: ({ length }) => arrived(length), malformed: lost, lost });
       return Number(transport.address.split(":")[1]);
     }
@@ -75,7 +79,7 @@ export async function sender(
       };
     }
     default: {
-      const transport = await openUdpTransport({ self: SENDER, life: "1", ...keysOf(name) });
+      const transport = await openUdpTransport({ self: SENDER, generation: "1", ...keysOf(name) });
       await transport.start({ message() {}, malformed() {}, lost() {} });
       transport.learn(RECEIVER, `127.0.0.1:${port}`);
       return (message) => transport.send(RECEIVER, message);

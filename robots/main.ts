@@ -24,28 +24,28 @@ const READY_MS_MAX = 30_000;
 
 async function main(): Promise<number> {
   const settings = JSON.parse(process.env[SETTINGS_VARIABLE] ?? "{}") as ChildSettings;
-  const { redisUrl, run, robot, boot, host, dir } = settings;
-  const logger = makeLogger(settings.logLevel, { run, robot, boot });
+  const { redisUrl, run, robot, generation, host, dir } = settings;
+  const logger = makeLogger(settings.logLevel, { run, robot, generation });
   const commands = connect(redisUrl, { role: "commands", name: `hearsay-${robot}` });
   const blocking = connect(redisUrl, { role: "blocking", name: `hearsay-${robot}-inbox` });
   try {
     await Promise.all([whenReady(commands, READY_MS_MAX), whenReady(blocking, READY_MS_MAX)]);
     const { hasShare, out } = settings;
-    const options = { robot, boot, hasShare, host, dir, out, blocking, logger };
-    const life = await retryFor(READY_MS_MAX, () =>
+    const options = { robot, generation, hasShare, host, dir, out, blocking, logger };
+    const instance = await retryFor(READY_MS_MAX, () =>
       RobotInstance.load({ ...options, store: new RunStore(commands, run) }),
     );
     process.on("message", ({ order }: ChildOrder) =>
-      order === "tick" ? life.tick() : life.stop(),
+      order === "tick" ? instance.tick() : instance.stop(),
     );
     let terminated = false;
     process.on("SIGTERM", () => {
       terminated = true;
-      life.stop();
+      instance.stop();
     });
-    await life.start();
-    const end = await life.ended;
-    await life.close();
+    await instance.start();
+    const end = await instance.ended;
+    await instance.close();
     if (end.kind === "panic") return EXIT_PANIC;
     if (end.kind === "ousted") return EXIT_OUSTED;
     if (end.kind === "stopped") return terminated ? EXIT_TERMINATED : EXIT_STOPPED;

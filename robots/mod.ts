@@ -24,7 +24,7 @@
  * import { emptyDraft, GSet, Robot, robotId, Roster, seededRandom, StateReplica } from "./mod.ts";
  * const id = robotId("r1");
  * const replica = new StateReplica(new GSet(), { strategy: "auto" });
- * const robot = new Robot({ id, boot: 1, replica, quietMs: 1000, nowMs: 0 });
+ * const robot = new Robot({ id, generation: 1, replica, quietMs: 1000, nowMs: 0 });
  * robot.setPeers(new Roster([id, robotId("r2")]));
  * robot.tick(100, seededRandom("7"), {
  *   draft: emptyDraft(),

@@ -11,7 +11,7 @@ import { beforeAll, describe, expect, it } from "vitest";
 import { describeRule } from "../robots/faults/describe.ts";
 import { examplePlan } from "./support/example_plan.ts";
 import { examplesOf, plain } from "./support/examples.ts";
-import { freshFolder } from "./support/hearsay.ts";
+import { tempDirectory } from "./support/hearsay.ts";
 import { anchorsOf, codeOf, commandLinesOf, flagsOf, linksOf } from "./support/markdown.ts";
 
 const ROOT = join(import.meta.dirname, "..");
@@ -141,7 +141,7 @@ describe("examples in doc comments", () => {
   });
 
   it.each(examples)("of %s run and print what they say", async (_path, { code, prints }) => {
-    const file = join(freshFolder(), "example.ts");
+    const file = join(tempDirectory(), "example.ts");
     writeFileSync(file, code);
     const options = { cwd: ROOT, timeout: EXAMPLE_MS_MAX };
     const { stdout } = await promisify(execFile)(process.execPath, [file], options);

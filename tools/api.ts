@@ -20,26 +20,26 @@ import { MANIFEST, ROOT, withPublicImports } from "./entries.ts";
 /** Brings the generator; fetched when it is needed, because it is larger than all else together. */
 const DENO = "deno@2.9.6";
 
-const folder = mkdtempSync(join(tmpdir(), "hearsay-api-"));
+const directory = mkdtempSync(join(tmpdir(), "hearsay-api-"));
 try {
   for (const room of ["robots", "coordinator", "apps", "cli", "proto", "package.json"])
-    cpSync(join(ROOT, room), join(folder, room), { recursive: true });
-  symlinkSync(join(ROOT, "node_modules"), join(folder, "node_modules"));
-  for (const path of globSync("{robots,coordinator,apps,cli}/**/*.ts", { cwd: folder })) {
-    const file = join(folder, path);
+    cpSync(join(ROOT, room), join(directory, room), { recursive: true });
+  symlinkSync(join(ROOT, "node_modules"), join(directory, "node_modules"));
+  for (const path of globSync("{robots,coordinator,apps,cli}/**/*.ts", { cwd: directory })) {
+    const file = join(directory, path);
     writeFileSync(file, withPublicImports(path, readFileSync(file, "utf8")));
   }
   // From here it takes the names of the entries.
   const { name, version, exports } = MANIFEST;
   writeFileSync(
-    join(folder, "deno.json"),
+    join(directory, "deno.json"),
     JSON.stringify({ name: `@${name}/${name}`, version, exports }),
   );
   const output = join(ROOT, "docs/api");
   rmSync(output, { recursive: true, force: true });
   const args = ["doc", "--quiet", "--html", `--name=${name}`, `--output=${output}`];
   execFileSync("npx", ["--yes", DENO, ...args, ...Object.values(exports)], {
-    cwd: folder,
+    cwd: directory,
     stdio: "inherit",
   });
   // Its own examples of use know only the names in deno.json.
@@ -57,5 +57,5 @@ try {
     );
   }
 } finally {
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(directory, { recursive: true, force: true });
 }

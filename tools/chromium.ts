@@ -8,7 +8,7 @@ import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
 
-import { libraryFolders } from "../coordinator/run/redis_server/binary.ts";
+import { libraryDirectories } from "../coordinator/run/redis_server/binary.ts";
 import { unpackProgram } from "../coordinator/run/redis_server/debian_packages.ts";
 import { findOnPath, isExecutable } from "../robots/platform/executable.ts";
 import { writeAtomically } from "../robots/storage/write_atomically.ts";
@@ -99,7 +99,7 @@ export async function openWatched(browser: Chromium, options?: PageOptions): Pro
 async function unpackChromium(): Promise<void> {
   await unpackProgram({
     cacheDir: CACHE_DIR,
-    folderName: "chromium",
+    directoryName: "chromium",
     packages: [["chromium-headless-shell", "fonts-open-sans"]],
     runs: async (root) => {
       const options = { env: environmentBelow(root), timeout: 10_000 };
@@ -113,6 +113,9 @@ async function unpackChromium(): Promise<void> {
 
 function environmentBelow(root: string): NodeJS.ProcessEnv {
   // One library looks for its own part where it would be if it were installed.
-  const folders = libraryFolders(root).flatMap((folder) => [folder, join(folder, "pulseaudio")]);
-  return { ...process.env, LD_LIBRARY_PATH: folders.join(":") };
+  const directories = libraryDirectories(root).flatMap((directory) => [
+    directory,
+    join(directory, "pulseaudio"),
+  ]);
+  return { ...process.env, LD_LIBRARY_PATH: directories.join(":") };
 }

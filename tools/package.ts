@@ -39,29 +39,30 @@ const AS_IT_IS = [
 /** Names of our modules that the compiler leaves as they are: started by their path, or imported by types. */
 const MODULE_NAMES = /(?<=new URL\("[^"]+|(?:from |import\()"\.[^"]+)\.ts(?=")/g;
 
-const folder = resolve(process.argv[2] ?? join(ROOT, "dist"));
+const directory = resolve(process.argv[2] ?? join(ROOT, "dist"));
 if (process.argv[2] === undefined) {
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(directory, { recursive: true, force: true });
 } else if (
-  existsSync(folder) &&
-  (!statSync(folder).isDirectory() || readdirSync(folder).length > 0)
+  existsSync(directory) &&
+  (!statSync(directory).isDirectory() || readdirSync(directory).length > 0)
 ) {
   console.error(
-    `cannot build the package because the output directory must be absent or empty: got ${folder}`,
+    `cannot build the package because the output directory must be absent or empty: got ${directory}`,
   );
   process.exit(2);
 }
 const compiler = join(ROOT, "node_modules/typescript/bin/tsc");
-const args = [compiler, "--project", join(ROOT, "tsconfig.package.json"), "--outDir", folder];
+const args = [compiler, "--project", join(ROOT, "tsconfig.package.json"), "--outDir", directory];
 execFileSync(process.execPath, args, { stdio: "inherit" });
-for (const path of globSync("**/*.{js,d.ts}", { cwd: folder })) {
-  const file = join(folder, path);
+for (const path of globSync("**/*.{js,d.ts}", { cwd: directory })) {
+  const file = join(directory, path);
   const source = path.replace(/\.(js|d\.ts)$/, ".ts");
   const text = withPublicImports(source, readFileSync(file, "utf8"));
   writeFileSync(file, text.replaceAll(MODULE_NAMES, ".js"));
 }
-for (const path of globSync(AS_IT_IS, { cwd: ROOT })) cpSync(join(ROOT, path), join(folder, path));
-writeFileSync(join(folder, "package.json"), `${JSON.stringify(published(), null, 2)}\n`);
+for (const path of globSync(AS_IT_IS, { cwd: ROOT }))
+  cpSync(join(ROOT, path), join(directory, path));
+writeFileSync(join(directory, "package.json"), `${JSON.stringify(published(), null, 2)}\n`);
 
 /** The package.json of those who install it. */
 function published(): object {

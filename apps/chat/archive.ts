@@ -15,13 +15,13 @@ import { writeAtomically } from "../../robots/storage/write_atomically.ts";
 const KEY = "identity.pem";
 
 export class Archive {
-  readonly #folder: string;
+  readonly #directory: string;
   /** Events that are in the journal. */
   readonly #kept = new Set<string>();
   #journal: ChatJournal | undefined;
 
-  constructor(folder: string) {
-    this.#folder = folder;
+  constructor(directory: string) {
+    this.#directory = directory;
   }
 
   /**
@@ -30,7 +30,7 @@ export class Archive {
    * @throws UserError when the folder cannot be used.
    */
   async open(): Promise<readonly ChatEvent[]> {
-    this.#journal = await ChatJournal.open(this.#folder);
+    this.#journal = await ChatJournal.open(this.#directory);
     this.#kept.clear();
     const events = [...this.#journal.events];
     for (const event of events) this.#kept.add(eventKey(event));
@@ -39,7 +39,7 @@ export class Archive {
 
   /** The one of earlier processes, or a new one. */
   async identity(): Promise<Identity> {
-    const path = join(this.#folder, KEY);
+    const path = join(this.#directory, KEY);
     if (existsSync(path)) {
       try {
         return Identity.from(readFileSync(path, "utf8"));

@@ -78,16 +78,16 @@ export function inCausalOrder(): ChatInvariant {
 
 /** What was acknowledged is there in the end, and nothing is that nobody has said. */
 export function nothingUnsaid(): ChatInvariant {
-  const lives = new Set<readonly Said[]>();
+  const generations = new Set<readonly Said[]>();
   return {
     name: "nothing_lost_nor_invented",
     stepped({ node }) {
-      lives.add(node.said);
+      generations.add(node.said);
       return undefined;
     },
     ended([any]) {
       const there = new Set(any!.node.chat.conversation.events.map(eventKey));
-      const said = new Map([...lives].flat().map((one) => [eventKey(one.event), one]));
+      const said = new Map([...generations].flat().map((one) => [eventKey(one.event), one]));
       const lost = [...said].find(([key, one]) => one.isAcknowledged && !there.has(key));
       if (lost !== undefined) return `${lost[0]} was acknowledged, so it must be there: it is not`;
       const invented = [...there].find((key) => !said.has(key));

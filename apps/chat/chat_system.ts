@@ -12,7 +12,7 @@ import { Moderator } from "./core/moderation/moderator.ts";
 import { readWords } from "./core/moderation/words.ts";
 import { SharedLog } from "./core/shared_log.ts";
 import { viewOf } from "./core/view.ts";
-import { lifeName } from "../../robots/crdt/lives.ts";
+import { generationName } from "../../robots/crdt/lives.ts";
 import { randomBelow } from "../../robots/engine/random.ts";
 import { MeshMap } from "../../robots/mesh/collections.ts";
 import {
@@ -23,7 +23,7 @@ import {
   projectionsAgree,
   type Said,
 } from "./chat_invariants.ts";
-import { beginMeshLife, BYTES } from "../../coordinator/simulator/world/system/mesh_life.ts";
+import { beginMeshGeneration, BYTES } from "../../coordinator/simulator/world/system/mesh_life.ts";
 import type { System } from "../../coordinator/simulator/world/system/system.ts";
 
 /** All have the same. */
@@ -31,15 +31,15 @@ const MODERATOR = new Moderator(readWords("reject forbidden"));
 
 export const chatSystem: System<Uint8Array, Command, ChatSimNode> = {
   codec: BYTES,
-  create(surroundings) {
-    const { id, life: number, nowMs, wallMs } = surroundings;
-    const life = beginMeshLife(surroundings, {
+  create(environment) {
+    const { id, generation: number, nowMs, wallMs } = environment;
+    const generation = beginMeshGeneration(environment, {
       attachment: () => chat?.attachment,
       attached: (from, bytes) => chat?.attached(from, bytes),
     });
-    const log = new SharedLog(new MeshMap<ChatEvent>(life.store, "chat"), () => true);
-    const author = lifeName({ id, life: number });
-    const clocks = { nowMs: () => life.core.nowMs(), wallMs, steadyMs: nowMs };
+    const log = new SharedLog(new MeshMap<ChatEvent>(generation.store, "chat"), () => true);
+    const author = generationName({ id, generation: number });
+    const clocks = { nowMs: () => generation.core.nowMs(), wallMs, steadyMs: nowMs };
     // Messages may come while it is made.
     const chat: Chat | undefined = new Chat({ author, log, ...clocks });
     log.follow((event) => void chat.receive(event));
@@ -51,7 +51,7 @@ export const chatSystem: System<Uint8Array, Command, ChatSimNode> = {
       for (const event of decision.events) {
         const one = { event, isAcknowledged: false };
         said.push(one);
-        life.flush(() => (one.isAcknowledged = true));
+        generation.flush(() => (one.isAcknowledged = true));
       }
       return decision.kind;
     };
@@ -59,7 +59,7 @@ export const chatSystem: System<Uint8Array, Command, ChatSimNode> = {
     return {
       chat,
       said,
-      receive: (message) => life.core.receive(message),
+      receive: (message) => generation.core.receive(message),
       operate: perform,
     };
   },

@@ -15,7 +15,7 @@ const LEASE_MS = 30_000;
 
 /** Faults happen to messages, since Redis loses none. */
 export function overRedis(url: string, chat: RunName): OpenTransport {
-  return async (id, life) => {
+  return async (id, generation) => {
     const self = robotId(id);
     const keys = runKeys(chat);
     const commands = connect(url, { name: `hearsay-chat-${id}` });
@@ -34,7 +34,7 @@ export function overRedis(url: string, chat: RunName): OpenTransport {
     if (gone.length > 0) await commands.hdel(keys.roster, ...gone);
     const inboxKey = (robot: RobotId): string => keys.inbox(robot);
     const inner = new RedisStreamsTransport({ self, commands, blocking, inboxKey });
-    const faults = new FaultyTransport({ inner, seed: life });
+    const faults = new FaultyTransport({ inner, seed: generation });
     return {
       transport: faults,
       faults,

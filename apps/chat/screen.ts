@@ -35,7 +35,7 @@ const TIME_COLUMNS = 8;
 const MARGIN = 1 + TIME_COLUMNS + 2 + LABEL_COLUMNS + 1;
 
 /** Of participants, as they came. */
-const COLOURS: readonly TextStyle[] = ["cyan", "magenta", "green", "blue"];
+const COLORS: readonly TextStyle[] = ["cyan", "magenta", "green", "blue"];
 
 /** All lines but that for typing. */
 export function screenOf(view: ChatView, options: ScreenOptions): TerminalLine[] {
@@ -45,12 +45,12 @@ export function screenOf(view: ChatView, options: ScreenOptions): TerminalLine[]
     ...statusLines(view, options),
   ];
   const room = Math.max(0, lines - foot.length - 2);
-  const colours = new Map(
-    view.participants.map(({ id }, i) => [id, COLOURS[i % COLOURS.length]] as const),
+  const colors = new Map(
+    view.participants.map(({ id }, i) => [id, COLORS[i % COLORS.length]] as const),
   );
   const shown: TerminalLine[] = [];
   for (let i = view.rows.length - 1; i >= 0 && shown.length < room; i--)
-    shown.unshift(...rowLines(view.rows[i]!, colours, options));
+    shown.unshift(...rowLines(view.rows[i]!, colors, options));
   const talk = shown.slice(Math.max(0, shown.length - room));
   const rest = Array.from({ length: room - talk.length }, () => []);
   return [titleLine(view, options), [], ...talk, ...rest, ...foot].map((line) =>
@@ -96,7 +96,7 @@ export function stateText({ status, lacks = [] }: Presence): string {
 
 function rowLines(
   row: Row,
-  colours: ReadonlyMap<string, TextStyle | undefined>,
+  colors: ReadonlyMap<string, TextStyle | undefined>,
   options: ScreenOptions,
 ): TerminalLine[] {
   const { columns, glyphs } = options;
@@ -108,11 +108,11 @@ function rowLines(
   const [first = "", ...rest] = wrap(contentOf(event), columns - MARGIN);
   const isSaid = event.kind === "message";
   const style = isSaid && isStable ? undefined : "dim";
-  const colour = colours.get(nodeOf(event.author));
+  const color = colors.get(nodeOf(event.author));
   return [
     [
       span(` ${time}  `, "dim"),
-      span(padText(clipLabel(label, glyphs), LABEL_COLUMNS), isSaid ? colour : "dim"),
+      span(padText(clipLabel(label, glyphs), LABEL_COLUMNS), isSaid ? color : "dim"),
       span(` ${first}`, style),
     ],
     ...rest.map((text) => [span(" ".repeat(MARGIN) + text, style)]),

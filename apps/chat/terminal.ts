@@ -27,7 +27,7 @@ const COLUMNS = 80;
 const ROWS = 24;
 
 export interface ChatTerminalOptions {
-  readonly colour: boolean;
+  readonly color: boolean;
   /** What to show in so many columns and lines. */
   readonly draw: (columns: number, lines: number) => readonly TerminalLine[];
   readonly line: (line: string) => void;
@@ -102,7 +102,7 @@ export class ChatTerminal {
     const rows = process.stdout.rows || ROWS;
     const room = Math.max(0, columns - PROMPT.length - 2);
     const drawn = this.#options.draw(columns, rows - 1);
-    const lines = drawn.map((line) => renderLine(line, this.#options.colour));
+    const lines = drawn.map((line) => renderLine(line, this.#options.color));
     const { line, cursor } = this.#lines;
     // What does not fit is cut off on the left.
     let typed = plainText(line.slice(0, cursor));

@@ -19,7 +19,7 @@ export interface ChatTransport {
 }
 
 /** @param id The member; `life`: another one for each start. */
-export type OpenTransport = (id: string, life: string) => Promise<ChatTransport>;
+export type OpenTransport = (id: string, generation: string) => Promise<ChatTransport>;
 
 export interface UdpPlace {
   readonly host: string;
@@ -33,13 +33,13 @@ export function overUdp(
   peers: readonly string[],
   keys: readonly ClusterSecret[] = [],
 ): OpenTransport {
-  return async (self, life) => {
+  return async (self, generation) => {
     let faults: FaultyTransport | undefined;
     const through = (inner: Transport): FaultyTransport => {
-      faults = new FaultyTransport({ inner, seed: life });
+      faults = new FaultyTransport({ inner, seed: generation });
       return faults;
     };
-    const transport = await openUdpTransport({ self, life, keys, ...place, through });
+    const transport = await openUdpTransport({ self, generation, keys, ...place, through });
     return { transport, faults: faults!, peers };
   };
 }

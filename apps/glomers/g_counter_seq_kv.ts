@@ -11,15 +11,15 @@
  */
 import { isRpcError } from "../../robots/node/message.ts";
 import type { Node } from "../../robots/node/node.ts";
-import { lifeName } from "../../robots/gossip/incarnation_name.ts";
+import { generationName } from "../../robots/gossip/incarnation_name.ts";
 import { OwnTally, tallied } from "./local_count.ts";
 import { SharedReads } from "./shared_reads.ts";
 
 export default (node: Node): void => {
   const store = node.kv("seq-kv");
-  const life = lifeName(node);
+  const generation = generationName(node);
   let tokens = 0;
-  const token = (): string => `${life}-${tokens++}`;
+  const token = (): string => `${generation}-${tokens++}`;
   const refresh = (): Promise<void> => store.write(`fresh ${node.id}`, token());
   const sleep = (ms: number): Promise<void> => node.sleep(ms);
   const own = new OwnTally({ store, key: keyOf(node.id), token, refresh, sleep });

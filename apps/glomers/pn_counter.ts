@@ -9,10 +9,10 @@ import { PnCounter } from "../../robots/crdt/pn_counter.ts";
 import type { Node } from "../../robots/node/node.ts";
 import { gossiping } from "../../robots/gossip/gossip.ts";
 import { gossipOptions } from "../../robots/gossip/options.ts";
-import { lifeName } from "../../robots/gossip/incarnation_name.ts";
+import { generationName } from "../../robots/gossip/incarnation_name.ts";
 
 export default (node: Node): void => {
-  const counter = new PnCounter(lifeName(node));
+  const counter = new PnCounter(generationName(node));
   const gossip = gossiping(node, counter, { ...gossipOptions(node.args), isKept: true });
   node.on<{ delta: number }>("add", ({ body: { delta } }) => {
     if (!Number.isSafeInteger(delta))

@@ -9,13 +9,16 @@
  * @module
  */
 import type { Node } from "../../robots/node/node.ts";
-import { lifeName } from "../../robots/gossip/incarnation_name.ts";
+import { generationName } from "../../robots/gossip/incarnation_name.ts";
 
 /** Digits and letters: short and readable. */
 const RADIX = 36;
 
 export default (node: Node): void => {
-  const life = lifeName(node);
+  const generation = generationName(node);
   let count = 0;
-  node.on("generate", () => ({ type: "generate_ok", id: `${life}-${(count++).toString(RADIX)}` }));
+  node.on("generate", () => ({
+    type: "generate_ok",
+    id: `${generation}-${(count++).toString(RADIX)}`,
+  }));
 };

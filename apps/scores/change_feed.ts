@@ -30,7 +30,7 @@ interface Reader {
 }
 
 export class ChangeFeed {
-  readonly #life: string;
+  readonly #generation: string;
   readonly #textOf: (id: string) => string;
   readonly #readers = new Set<Reader>();
   /** Players that changed, and the number of the first of these changes. */
@@ -42,8 +42,8 @@ export class ChangeFeed {
    * @param life Another one at each start and node: numbers count only for one of them.
    * @param textOf A player as it is now.
    */
-  constructor(life: string, textOf: (id: string) => string) {
-    this.#life = life;
+  constructor(generation: string, textOf: (id: string) => string) {
+    this.#generation = generation;
     this.#textOf = textOf;
   }
 
@@ -71,8 +71,9 @@ export class ChangeFeed {
       // nginx would hold events back.
       "x-accel-buffering": "no",
     });
-    const [life, number] = lastId?.split(":") ?? [];
-    const seen = life === this.#life && /^\d+$/.test(number ?? "") ? Number(number) : -1;
+    const [generation, number] = lastId?.split(":") ?? [];
+    const seen =
+      generation === this.#generation && /^\d+$/.test(number ?? "") ? Number(number) : -1;
     const isKnown = seen >= this.#first && seen <= this.#end;
     const reader = { response, next: isKnown ? seen : this.#end };
     response.write(isKnown ? ":\n\n" : `${this.#idOf(reader.next)}event: reset\ndata: {}\n\n`);
@@ -91,7 +92,7 @@ export class ChangeFeed {
   }
 
   #idOf(number: number): string {
-    return `id: ${this.#life}:${number}\n`;
+    return `id: ${this.#generation}:${number}\n`;
   }
 
   #send(reader: Reader): void {

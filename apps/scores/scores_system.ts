@@ -16,9 +16,9 @@ import {
   sharedScores,
 } from "./core/shared_scores.ts";
 import {
-  beginMeshLife,
+  beginMeshGeneration,
   BYTES,
-  type MeshLife,
+  type MeshGeneration,
 } from "../../coordinator/simulator/world/system/mesh_life.ts";
 import type {
   Invariant,
@@ -49,9 +49,9 @@ interface ScoresNode extends SystemNode<Uint8Array, ScoresOperation> {
 
 export const scoresSystem: System<Uint8Array, ScoresOperation, ScoresNode> = {
   codec: BYTES,
-  create(surroundings) {
-    const life = beginMeshLife(surroundings);
-    const mesh = meshOf(life);
+  create(environment) {
+    const generation = beginMeshGeneration(environment);
+    const mesh = meshOf(generation);
     const board = (rule: ScoreRule): Scoreboard =>
       new Scoreboard(sharedScores(mesh, rule), () => mesh.nowMs());
     const boards = { last: board("last"), max: board("max"), sum: board("sum") };
@@ -59,13 +59,13 @@ export const scoresSystem: System<Uint8Array, ScoresOperation, ScoresNode> = {
     return {
       boards,
       writes,
-      receive: (message) => life.core.receive(message),
+      receive: (message) => generation.core.receive(message),
       operate(operation) {
         const { rule, player, score } = operation;
         const write = { ...operation, isAcknowledged: false };
         writes.push(write);
         boards[rule].write(player, score);
-        life.flush(() => (write.isAcknowledged = true));
+        generation.flush(() => (write.isAcknowledged = true));
         return boards[rule].get(player)?.score;
       },
     };
@@ -87,12 +87,12 @@ export const scoresSystem: System<Uint8Array, ScoresOperation, ScoresNode> = {
 export default scoresSystem;
 
 /** The collections of a mesh, as `Mesh` makes them. */
-function meshOf(life: MeshLife): ScoresMesh {
+function meshOf(generation: MeshGeneration): ScoresMesh {
   const map = (name: string, options?: { readonly merge?: "sum" }): unknown =>
     options?.merge === undefined
-      ? new MeshMap(life.store, name)
-      : new MergedMap(life.store, name, options.merge);
-  return { map: map as ScoresMesh["map"], nowMs: () => life.core.nowMs() };
+      ? new MeshMap(generation.store, name)
+      : new MergedMap(generation.store, name, options.merge);
+  return { map: map as ScoresMesh["map"], nowMs: () => generation.core.nowMs() };
 }
 
 /** Who wrote a score is not a part of it. */
@@ -101,15 +101,15 @@ function rankingOf(board: Scoreboard): Omit<Player, "by">[] {
 }
 
 function noScoreLost(): Invariant<ScoresNode, ScoresOperation> {
-  const lives = new Set<readonly Write[]>();
+  const generations = new Set<readonly Write[]>();
   return {
     name: "no_score_lost",
     operated({ node }) {
-      lives.add(node.writes);
+      generations.add(node.writes);
       return undefined;
     },
     ended([any]) {
-      const writes = [...lives].flat();
+      const writes = [...generations].flat();
       for (let i = 0; i < PLAYERS; i++) {
         for (const rule of ["max", "sum"] as const) {
           const own = writes.filter((each) => each.rule === rule && each.player === `p${i}`);

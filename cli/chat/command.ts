@@ -9,7 +9,7 @@ import { UserError } from "../../robots/platform/user_error.ts";
 import { Answers } from "../../apps/chat/answers.ts";
 import { screenOf } from "../../apps/chat/screen.ts";
 import { ChatTerminal } from "../../apps/chat/terminal.ts";
-import { canRedraw, glyphsOf, hasColour } from "../../coordinator/ui/terminal/terminal.ts";
+import { canRedraw, glyphsOf, hasColor } from "../../coordinator/ui/terminal/terminal.ts";
 import { type BotFlags, runBots } from "./bots.ts";
 import { chatLogCommand } from "./log.ts";
 import { ChatShell } from "./shell.ts";
@@ -81,7 +81,7 @@ async function talk(flags: ChatFlags): Promise<void> {
   const shell = new ChatShell(node);
   const glyphs = glyphsOf(process.env);
   terminal = new ChatTerminal({
-    colour: hasColour(process.stdout, process.env),
+    color: hasColor(process.stdout, process.env),
     draw: (columns, lines) =>
       screenOf(shell.view(lines), {
         columns,

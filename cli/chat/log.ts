@@ -34,12 +34,12 @@ export function chatLogCommand(): Command {
     .action(perform);
 }
 
-function perform(folder: string, { search = "", json = false }: Flags): void {
+function perform(directory: string, { search = "", json = false }: Flags): void {
   endOnClosedPipe();
   const all = participants.begin();
   const found: ChatEvent[] = [];
   const isWanted = searchFor(search);
-  for (const event of readJournal(folder)) {
+  for (const event of readJournal(directory)) {
     participants.add(all, event);
     if (search === "" || isWanted(event)) found.push(event);
   }

@@ -138,28 +138,28 @@ export async function somebodyHears(node: ChatNode): Promise<void> {
 
 export function transportOf({ bind, peer, keyFile, redis }: PlaceFlags): OpenTransport {
   if (redis !== undefined) {
-    return async (id, life) => {
+    return async (id, generation) => {
       const { url } = await findRedisWith(redis, () => {});
-      return overRedis(url, runName("chat"))(id, life);
+      return overRedis(url, runName("chat"))(id, generation);
     };
   }
   const keys = keyFile === undefined ? [] : readKeys(keyFile);
   if (bind !== undefined) {
-    return (id, life) =>
+    return (id, generation) =>
       overUdp(
         bind,
         peer,
         keys,
-      )(id, life).catch((error: unknown) => {
+      )(id, generation).catch((error: unknown) => {
         throw listenProblem(error, `${bind.host}:${bind.port}`);
       });
   }
   const peers = peer.length > 0 ? peer : PORTS.map((port) => `${HOST}:${port}`);
-  return async (id, life) => {
+  return async (id, generation) => {
     for (const port of [...PORTS, 0]) {
       try {
         const others = peers.filter((each) => each !== `${HOST}:${port}`);
-        return await overUdp({ host: HOST, port }, others, keys)(id, life);
+        return await overUdp({ host: HOST, port }, others, keys)(id, generation);
       } catch (error) {
         if ((error as NodeJS.ErrnoException).code !== "EADDRINUSE") throw error;
       }

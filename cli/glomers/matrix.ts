@@ -82,7 +82,7 @@ export class Matrix {
       const kept = await this.#seed(row, target, { ...plan, seed });
       if (this.#signal.aborted) break;
       this.#doneS += secondsOf(plan);
-      done.push(seedResult(kept.tested.outcome, kept.folder));
+      done.push(seedResult(kept.tested.outcome, kept.directory));
       this.last = kept;
     }
     return result;

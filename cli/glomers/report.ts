@@ -167,11 +167,11 @@ function failureLines(result: ChallengeResult, flags: SeededFlags): string[] {
   if (missing !== undefined) return [`${row.id}: ${clipped(missing, COMPLAINT_COLUMNS)}`];
   const bad = firstBad(done);
   if (bad === undefined) return [];
-  const { complaint, folder, seed } = bad;
+  const { complaint, directory, seed } = bad;
   const what = complaint === undefined ? "" : clipped(complaint.what, COMPLAINT_COLUMNS);
   const lines = [`${row.id}, seed ${seed}: ${complaint?.anomaly ?? "unknown"}: ${what}`];
   lines.push(`  again: ${repeating(flags, row, seed)}`);
-  if (folder !== undefined) lines.push(`  files: ${folder}`);
+  if (directory !== undefined) lines.push(`  files: ${directory}`);
   return lines;
 }
 
@@ -217,12 +217,12 @@ function asJson(results: readonly ChallengeResult[], flags: SeededFlags): object
           "max-ms": maxMs ?? null,
           availability: availability ?? null,
         },
-        failed: failed.map(({ seed, valid, complaint, folder }) => ({
+        failed: failed.map(({ seed, valid, complaint, directory }) => ({
           seed,
           "valid?": valid,
           anomaly: complaint?.anomaly ?? null,
           what: complaint?.what ?? null,
-          folder: folder ?? null,
+          directory: directory ?? null,
           again: repeating(flags, row, seed),
         })),
       };

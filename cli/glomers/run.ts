@@ -8,7 +8,7 @@ import { maelstromCommand } from "../../coordinator/workbench/challenges/maelstr
 import { ROWS, rowsNamed } from "../../coordinator/workbench/challenges/rows.ts";
 import { verdictOfAll } from "../../coordinator/workbench/challenges/challenge_result.ts";
 import { progressOn } from "../../coordinator/ui/terminal/progress.ts";
-import { hasColour } from "../../coordinator/ui/terminal/terminal.ts";
+import { hasColor } from "../../coordinator/ui/terminal/terminal.ts";
 import { failureReport } from "../../coordinator/workbench/report/failure_report.ts";
 import { Matrix } from "./matrix.ts";
 import { type GlomersFlags, goingOn, reportGlomers } from "./report.ts";
@@ -37,8 +37,8 @@ export async function performGlomers(flags: GlomersFlags): Promise<number> {
     const { last } = matrix;
     const isOne = rows.length === 1 && flags.seeds === 1 && flags.json !== true;
     if (isOne && last !== undefined && last.tested.outcome.valid !== true) {
-      const colour = hasColour(process.stdout, process.env);
-      process.stdout.write(`\n${failureReport(last.tested.outcome, { ...last, colour })}`);
+      const color = hasColor(process.stdout, process.env);
+      process.stdout.write(`\n${failureReport(last.tested.outcome, { ...last, color })}`);
     }
     return interruption.exitCode ?? exitCodeOf(verdictOfAll(results));
   } finally {

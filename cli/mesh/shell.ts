@@ -20,7 +20,7 @@ export interface Answer {
   readonly isRefused?: boolean;
 }
 
-export interface ShellSurroundings {
+export interface ShellEnvironment {
   readonly mesh: Mesh;
   /** Cuts this node off from these members, and from nobody else. */
   readonly cutOff: (ids: readonly string[]) => void;
@@ -31,7 +31,7 @@ export interface ShellSurroundings {
 }
 
 /** @param first The word after the command, without its quotes. @param rest What follows it, as it was typed. */
-type Perform = (first: string, rest: string, surroundings: ShellSurroundings) => Answer;
+type Perform = (first: string, rest: string, environment: ShellEnvironment) => Answer;
 
 interface ShellCommand {
   readonly usage: string;
@@ -167,7 +167,7 @@ export const SHELL_COMMANDS: Readonly<Record<string, ShellCommand>> = {
 const LINE = /^(\S*)\s*("(?:[^"\\]|\\.)*"(?!\S)|\S*)\s*(.*)$/;
 
 /** Carries out a line; `undefined` for one that is empty. */
-export function answerTo(line: string, surroundings: ShellSurroundings): Answer | undefined {
+export function answerTo(line: string, environment: ShellEnvironment): Answer | undefined {
   const [, name = "", first = "", rest = ""] = LINE.exec(line.trim())!;
   if (name === "") return undefined;
   const command = Object.hasOwn(SHELL_COMMANDS, name) ? SHELL_COMMANDS[name] : undefined;
@@ -176,7 +176,7 @@ export function answerTo(line: string, surroundings: ShellSurroundings): Answer 
   if ([first, rest].filter((part) => part !== "").length < command.least)
     return refused(`use it as: ${command.usage}`);
   try {
-    return command.perform(unquoted(first), rest, surroundings);
+    return command.perform(unquoted(first), rest, environment);
   } catch (error) {
     const isExpected = [RangeError, TypeError, UserError].some((kind) => error instanceof kind);
     if (isExpected) return refused((error as Error).message);

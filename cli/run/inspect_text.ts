@@ -35,10 +35,12 @@ export function describeRecord(record: StreamRecord): string[] {
 function describeMessage(message: PlainMessage): string[] {
   if (message.problem !== undefined)
     return [`not a message: ${message.problem}`, ...dump(message.evidence)];
-  const { id, boot, seq, lamport, wantsUpdate, offersUpdate, summary, update } = message;
+  const { id, generation, seq, lamport, wantsUpdate, offersUpdate, summary, update } = message;
   const flags = [wantsUpdate && "wants an update", offersUpdate && "offers an update"];
   const lines = [
-    [id, `life ${boot}`, `seq ${seq}`, `lamport ${lamport}`, ...flags].filter(Boolean).join("  "),
+    [id, `life ${generation}`, `seq ${seq}`, `lamport ${lamport}`, ...flags]
+      .filter(Boolean)
+      .join("  "),
   ];
   if (summary !== undefined) {
     const known = summary.count === 0 ? "" : `: ${ranges(summary.known)}`;

@@ -80,11 +80,11 @@ async function kill(
       `${robot} still seems to live ${KILLED_MS_MAX} ms after the kill: its holder ${before.holder} may hang`,
     );
   }
-  const lives = (sight: Sight): boolean =>
+  const generations = (sight: Sight): boolean =>
     isGone(before, sight) && sight.entry?.state === "running";
   // A host restarts it; a place that lost its lease may stay empty for long.
   if (after.entry?.state !== "restarting") return { before, after };
-  return { before, after: await lookUntil(RESTARTED_MS_MAX, again, lives) };
+  return { before, after: await lookUntil(RESTARTED_MS_MAX, again, generations) };
 }
 
 async function look(store: RunStore, robot: RobotId): Promise<Sight> {
@@ -99,16 +99,16 @@ async function look(store: RunStore, robot: RobotId): Promise<Sight> {
 function isGone(before: Sight, { entry, holder }: Sight): boolean {
   if (holder === undefined || entry === undefined) return true;
   if (isDeadHere(holder, hostname())) return true;
-  const { boot, pid } = before.entry ?? {};
-  return entry.boot !== boot || entry.pid !== pid || entry.state !== "running";
+  const { generation, pid } = before.entry ?? {};
+  return entry.generation !== generation || entry.pid !== pid || entry.state !== "running";
 }
 
 function describe(robot: RobotId, before: Sight, after: Sight): string {
-  const { host = "an unknown host", pid = 0, boot = 0 } = before.entry ?? {};
-  const killed = `killed ${robot} (process ${pid} on ${host}, life ${boot})`;
+  const { host = "an unknown host", pid = 0, generation = 0 } = before.entry ?? {};
+  const killed = `killed ${robot} (process ${pid} on ${host}, life ${generation})`;
   const { entry } = after;
-  if (entry?.state === "running" && entry.boot !== boot) {
-    return `${killed}; it runs again as process ${entry.pid} on ${entry.host}, life ${entry.boot}`;
+  if (entry?.state === "running" && entry.generation !== generation) {
+    return `${killed}; it runs again as process ${entry.pid} on ${entry.host}, life ${entry.generation}`;
   }
   if (entry?.state === "restarting") return `${killed}; it is about to be restarted`;
   if (entry?.state === "failed") return `${killed}; its restart budget is spent`;

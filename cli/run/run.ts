@@ -193,7 +193,7 @@ async function perform(flags: Flags, command: Command): Promise<void> {
         watcher.note(`run ${wanted.run}, seed ${wanted.seed}, ${redis.source}`);
         for (const warning of redis.warnings) watcher.note(`warning: ${warning}`);
         warnOfKills(wanted);
-        page = await openPage(flags, run.folder, wanted.run, redis.url, watcher);
+        page = await openPage(flags, run.directory, wanted.run, redis.url, watcher);
         const { viewers = () => 1 } = page ?? {};
         if (isAtTerminal())
           await lookUntil(VIEWER_MS_MAX, async () => isInterrupted || viewers() > 0, Boolean);
@@ -226,14 +226,14 @@ function isAtTerminal(): boolean {
 
 async function openPage(
   { watch: port, control = false }: Flags,
-  folder: string,
+  directory: string,
   run: RunName,
   redisUrl: string,
   watcher: RunWatcher,
 ): Promise<WatchedRun | undefined> {
   if (port === undefined) return undefined;
   try {
-    const page = await watchRun({ run, redisUrl, port, host: "127.0.0.1", control, folder });
+    const page = await watchRun({ run, redisUrl, port, host: "127.0.0.1", control, directory });
     const waiting = isAtTerminal() ? ": the run begins when you open it, or soon without you" : "";
     watcher.note(`live at ${page.url}${waiting}`);
     return page;
@@ -302,7 +302,7 @@ async function check(flags: Flags & { readonly again: boolean }): Promise<RunOpt
     copies,
     hosted,
     // No result replaces an earlier one.
-    folder: flags.again ? `${run}-${timeStamp()}` : undefined,
+    directory: flags.again ? `${run}-${timeStamp()}` : undefined,
     seed: flags.seed ?? randomBytes(4).toString("hex"),
     secret: await readSecret(flags),
     faults: await plannedFaults(flags),

@@ -104,7 +104,7 @@ function row(robot: RobotStatus, ended: boolean): Cell[] {
     robot.dealt ? robot.robot : `${robot.robot} (joined)`,
     printable(robot.host ?? "-"),
     String(robot.pid ?? "-"),
-    String(robot.boot),
+    String(robot.generation),
     { text: robot.state, style: STATE_STYLES[robot.state] },
     holder === null && !ended ? { text: "none", style: "red" } : printable(holder ?? "-"),
     String(backlog),
@@ -140,7 +140,7 @@ function configText({ config }: RunStatus): string {
 
 function winnerText({ winner, file }: RunStatus): string {
   if (winner === null) return "none yet";
-  const { claimant, boot, digest } = winner;
+  const { claimant, generation, digest } = winner;
   const written = file === null ? "has not written its file yet" : `wrote ${printable(file)}`;
-  return `${claimant} in life ${boot}, sha256 ${digest}, ${written}`;
+  return `${claimant} in life ${generation}, sha256 ${digest}, ${written}`;
 }

@@ -30,7 +30,7 @@ export interface RobotStatus {
   readonly robot: RobotId;
   readonly host: string | null;
   readonly pid: number | null;
-  readonly boot: number;
+  readonly generation: number;
   /** `waiting`: it has never run; `gone`: its lease is free, although it did not report its end. */
   readonly state: RosterEntry["state"] | "waiting" | "gone";
   readonly holder: string | null;
@@ -101,7 +101,7 @@ async function robotsOf(store: RunStore, places: number, ended: boolean): Promis
       robot,
       host: entry?.host ?? null,
       pid: entry?.pid ?? null,
-      boot: entry?.boot ?? 0,
+      generation: entry?.generation ?? 0,
       state: stateOf(entry, holders.get(robot), ended),
       holder: holders.get(robot) ?? null,
       backlog: backlogs.get(robot) ?? 0,

@@ -87,18 +87,18 @@ async function newestIn(dir: string): Promise<RecordedRun> {
 
 async function showRun(run: RunName, flags: Flags): Promise<void> {
   const { port, host, control = false } = flags;
-  const folder = (await recordedRun(flags.dir, run))?.folder;
+  const directory = (await recordedRun(flags.dir, run))?.directory;
   await withRun(run, flags, async ({ redis: { url: redisUrl } }) =>
-    untilSignal(await watchRun({ run, redisUrl, port, host, control, folder }), "live"),
+    untilSignal(await watchRun({ run, redisUrl, port, host, control, directory }), "live"),
   );
 }
 
 /** The report of a run that is over, else the run as it goes on. */
 async function showRecorded(recorded: RecordedRun, flags: Flags): Promise<void> {
-  const { run, folder, hasEnded } = recorded;
-  if (!hasEnded) return showRun(run, { ...flags, dir: dirname(folder) });
+  const { run, directory, hasEnded } = recorded;
+  if (!hasEnded) return showRun(run, { ...flags, dir: dirname(directory) });
   const { port, host } = flags;
-  await untilSignal(await serveReport(folder, port, host), `the report of ${run} is`);
+  await untilSignal(await serveReport(directory, port, host), `the report of ${run} is`);
 }
 
 async function showMesh(member: string, { keyFile, port, host, control }: Flags): Promise<void> {

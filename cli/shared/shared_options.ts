@@ -6,7 +6,7 @@
 import { hostname } from "node:os";
 import { type Command, Option } from "commander";
 import { type Exchange, EXCHANGES } from "../../robots/engine/robot.ts";
-import { cacheFolder } from "../../robots/platform/cache_folder.ts";
+import { cacheDirectory } from "../../robots/platform/cache_folder.ts";
 import { LOG_LEVELS } from "../../robots/platform/logger.ts";
 import { shellQuote } from "../../coordinator/ui/terminal/printable.ts";
 import { type FoundRedis, findRedis, LOCAL_URL } from "../../coordinator/run/redis_server/find.ts";
@@ -85,7 +85,7 @@ export async function redisOfRun(
     }
     if (recorded?.hasEnded !== true) throw error;
     // Mostly a Redis that the run had started for itself.
-    const results = `its results are in ${recorded.folder}`;
+    const results = `its results are in ${recorded.directory}`;
     throw new UserError(`run ${run} has ended and its Redis does not answer any more: ${results}`);
   }
 }
@@ -95,7 +95,7 @@ export function findRedisWith(
   url: string | undefined,
   log: (line: string) => void,
 ): Promise<FoundRedis> {
-  return findRedis({ url, env: process.env, cacheDir: cacheFolder(), log });
+  return findRedis({ url, env: process.env, cacheDir: cacheDirectory(), log });
 }
 
 /**

@@ -20,7 +20,7 @@ import { DEFAULT_SCENARIO, WORD_STRATEGIES } from "../../coordinator/simulator/w
 import { faultOptions } from "../shared/fault_flags.ts";
 import { commandLine, choiceOption, exchangeOption, jsonOption } from "../shared/shared_options.ts";
 import { replayFailure, traceRun } from "./replay.ts";
-import { checkSimulation, type SimFlags, type SimSurroundings } from "./request.ts";
+import { checkSimulation, type SimFlags, type SimEnvironment } from "./request.ts";
 import { writeSimulationPage } from "./page.ts";
 import { runSimulation } from "./run.ts";
 import { systemAt } from "./system.ts";
@@ -29,7 +29,7 @@ import { wholeNumber } from "../shared/values.ts";
 
 const JOBS_MAX = 1024;
 
-export function simCommand(surroundings: SimSurroundings = {}): Command {
+export function simCommand(environment: SimEnvironment = {}): Command {
   const { robots, words, seed, exchange, fanout, gossipMs, quietMs } = DEFAULT_SCENARIO;
   const count = wholeNumber(1, ROBOTS_MAX);
   const time = wholeNumber(1, VIRTUAL_MS_MAX);
@@ -105,18 +105,18 @@ A run with a violation is shrunk to the smallest one that still fails, which is 
 Exit code: 0 good, 1 a violation, 2 wrong usage, 130 interrupted.`,
     )
     .action(async (flags: SimFlags) => {
-      process.exitCode = await perform(command, flags, surroundings);
+      process.exitCode = await perform(command, flags, environment);
     });
 }
 
 async function perform(
   command: Command,
   flags: SimFlags,
-  surroundings: SimSurroundings,
+  environment: SimEnvironment,
 ): Promise<number> {
-  if (flags.replay !== undefined) return replayFailure(command, flags.replay, flags, surroundings);
-  const simulation = await checkSimulation(command, flags, surroundings);
-  const { simulator = await systemAt(flags.system) } = surroundings;
+  if (flags.replay !== undefined) return replayFailure(command, flags.replay, flags, environment);
+  const simulation = await checkSimulation(command, flags, environment);
+  const { simulator = await systemAt(flags.system) } = environment;
   if (flags.report !== undefined) {
     const line = commandLine(command, { report: undefined, trace: undefined, json: undefined });
     const run = await loadSimulator(simulator?.href);

@@ -40,7 +40,7 @@ function reportOf(
   scenario: Scenario,
   outcome: SimulationOutcome,
 ): Omit<Report, "command" | "facts" | "blocks"> {
-  const { rounds, messages, payloads, lives, traceHash, violations } = outcome;
+  const { rounds, messages, payloads, generations, traceHash, violations } = outcome;
   const isSecret = scenario.system === SECRET;
   const agreed = isSecret ? "Every robot knew every word" : "All robots agreed";
   const verdict =
@@ -58,7 +58,7 @@ function reportOf(
       ["rounds after all faults", rounds === undefined ? "never" : grouped(rounds)],
       ["messages", grouped(messages)],
       ...(isSecret ? [["with words", grouped(payloads)] as const] : []),
-      ["lives", grouped(lives)],
+      ["lives", grouped(generations)],
       ["trace", traceHash],
     ],
   };

@@ -29,7 +29,7 @@ import {
   checkScenario,
   givenOption,
   type SimFlags,
-  type SimSurroundings,
+  type SimEnvironment,
   type Simulation,
 } from "./request.ts";
 
@@ -48,17 +48,17 @@ export async function replayFailure(
   command: Command,
   path: string,
   { json = false, report }: SimFlags,
-  surroundings: SimSurroundings,
+  environment: SimEnvironment,
 ): Promise<number> {
   const stray = givenOption(command, (name) => !WITH_REPLAY.has(name));
   if (stray !== undefined) {
     throw new UserError(`cannot use ${stray} with --replay: the file decides everything`, 2);
   }
   const replay = readReplay(path, SCENARIO_REPLAY);
-  checkScenario(replay.scenario, `the replay file ${path}`, surroundings);
+  checkScenario(replay.scenario, `the replay file ${path}`, environment);
   const print = new Printer(json);
   if (!json) print.line(`seed ${replay.scenario.seed}: ${sizeOf(replay.scenario)}`);
-  const { simulator = await systemAt(replay.scenario.system, dirname(path)) } = surroundings;
+  const { simulator = await systemAt(replay.scenario.system, dirname(path)) } = environment;
   const run = await loadSimulator(simulator?.href);
   if (report !== undefined) {
     const line = `hearsay sim --replay ${shellQuote(path)}`;

@@ -63,7 +63,7 @@ export function reportJson(
     unconverged: tally.unconverged,
     messages: tally.messages,
     payloads: tally.payloads,
-    lives: tally.lives,
+    generations: tally.generations,
     faultsFired: Object.fromEntries(byKind(tally).map(([kind, { fired }]) => [kind, fired])),
     neverFired: neverFired(planOf(series), tally),
     quiescence: { done: tally.done, early: tally.earlyDone },
@@ -97,7 +97,7 @@ export function reportLines(
     ...field("messages", [
       grouped(tally.messages) + (isSecret ? `, ${grouped(tally.payloads)} of them with words` : ""),
     ]),
-    ...field("lives", [grouped(tally.lives)]),
+    ...field("lives", [grouped(tally.generations)]),
     ...(isSecret
       ? field("done", [
           `${counted(tally.done, "time")}, ${grouped(tally.earlyDone)} of them too early: another robot still lacked a word`,

@@ -48,7 +48,7 @@ export interface SimFlags
 }
 
 /** Replaced in tests. */
-export interface SimSurroundings {
+export interface SimEnvironment {
   /** A module that exports `simulate`. */
   readonly simulator?: URL;
   /** In bytes. */
@@ -105,7 +105,7 @@ const ADJUSTABLE: readonly (readonly [flag: keyof SimFlags, name: Adjustable])[]
 export async function checkSimulation(
   command: Command,
   flags: SimFlags,
-  { memoryBytes = memoryFor() }: SimSurroundings,
+  { memoryBytes = memoryFor() }: SimEnvironment,
 ): Promise<Simulation> {
   const { robots, copies, seeds, seed, swarm, out } = flags;
   if (copies !== undefined && copies > robots) {
@@ -177,7 +177,7 @@ async function checkFile(path: string): Promise<void> {
 export function checkScenario(
   scenario: Scenario,
   source: string,
-  { memoryBytes = memoryFor() }: SimSurroundings,
+  { memoryBytes = memoryFor() }: SimEnvironment,
 ): void {
   checkNames(scenario, source);
   checkTime(scenario);

@@ -18,9 +18,9 @@ const NAMED: Readonly<Record<string, URL>> = {
 };
 
 /** The path of a system relative to `folder`; a name stays. */
-export function systemSeenFrom(folder: string, system: string): string {
+export function systemSeenFrom(directory: string, system: string): string {
   if (system === SECRET || Object.hasOwn(NAMED, system)) return system;
-  return relative(folder, resolve(system)).replaceAll(sep, "/");
+  return relative(directory, resolve(system)).replaceAll(sep, "/");
 }
 
 /**
@@ -29,10 +29,10 @@ export function systemSeenFrom(folder: string, system: string): string {
  * @param folder Where a relative path begins.
  * @throws UserError (2) when there is no system: one line.
  */
-export async function systemAt(system: string, folder = "."): Promise<URL | undefined> {
+export async function systemAt(system: string, directory = "."): Promise<URL | undefined> {
   if (system === SECRET) return undefined;
   if (Object.hasOwn(NAMED, system)) return NAMED[system];
-  const file = resolve(folder, system);
+  const file = resolve(directory, system);
   const imported = await importDefault(file);
   const problem = imported.ok ? flawOfSystem(imported.value) : imported.problem;
   if (problem === undefined) return pathToFileURL(file);

@@ -42,13 +42,13 @@ export interface OneOptions {
   readonly journals?: readonly NetworkJournal[];
   /** Receives what nodes write to stderr. */
   readonly log?: (node: string, line: string) => void;
-  readonly logFolder?: string;
+  readonly logDirectory?: string;
 }
 
 export interface Kept {
   readonly tested: Tested;
   /** Where the results are, if they were kept. */
-  readonly folder?: string;
+  readonly directory?: string;
   /** Finds the messages with a value. */
   readonly messages?: MessageLookup;
 }
@@ -87,8 +87,8 @@ export async function withProgress(
  */
 export async function keepOne(options: OneOptions, store: string, command: string): Promise<Kept> {
   const stored = await openStore(store, options.plan, new Date());
-  const logFolder = join(stored.path, "node-logs");
-  await mkdir(logFolder);
+  const logDirectory = join(stored.path, "node-logs");
+  await mkdir(logDirectory);
   const messagesFile = join(stored.path, "messages.jsonl");
   const sink = fileSink(messagesFile);
   let written = 0;
@@ -99,7 +99,7 @@ export async function keepOne(options: OneOptions, store: string, command: strin
   let tested: Tested;
   try {
     const journals = [...(options.journals ?? []), messageLog];
-    tested = await run({ ...options, journals, logFolder });
+    tested = await run({ ...options, journals, logDirectory });
   } finally {
     messageLog.flush();
     sink.close();
@@ -108,7 +108,7 @@ export async function keepOne(options: OneOptions, store: string, command: strin
     process.stderr.write("hearsay: messages.jsonl ends early: the nodes sent too much\n");
   const messages = lookUpIn(() => piecesOf(messagesFile));
   const fromHere = relative(process.cwd(), stored.path);
-  const folder = fromHere.startsWith("..") ? stored.path : fromHere;
+  const directory = fromHere.startsWith("..") ? stored.path : fromHere;
   const { outcome, trace } = tested;
   const results = { ...(outcome.results as object), trace };
   await stored.write("plan.json", `${stringifyJson(outcome.record.plan, 2)}\n`);
@@ -116,23 +116,23 @@ export async function keepOne(options: OneOptions, store: string, command: strin
   await stored.write("results.json", `${stringifyJson(results, 2)}\n`);
   const page = await renderPage({
     outcome,
-    reportText: failureReport(outcome, { messages, folder }),
+    reportText: failureReport(outcome, { messages, directory }),
     messages: readMessages(piecesOf(messagesFile)),
     command,
   });
   await stored.write("results.html", page);
-  return { tested, folder, messages };
+  return { tested, directory, messages };
 }
 
 /** Writes the file that repeats a shrunk failure beside the results. */
 export async function keepCase(
-  folder: string,
+  directory: string,
   module: string,
   { case: smallest, tested }: ShrunkCase,
 ): Promise<void> {
   const anomaly = anomalyOf(tested) ?? "unknown";
-  const replay = { ...smallest, module: relative(folder, module), anomaly, trace: tested.trace };
-  await writeReplay(join(folder, "case.json"), replayText(TEST_REPLAY, replay));
+  const replay = { ...smallest, module: relative(directory, module), anomaly, trace: tested.trace };
+  await writeReplay(join(directory, "case.json"), replayText(TEST_REPLAY, replay));
 }
 
 /** A history as Jepsen writes it, with the steps of the nemesis between the operations. */

@@ -8,7 +8,7 @@ import { stringifyJson } from "../../robots/engine/json.ts";
 import type { NodeProgram } from "../../robots/node/node.ts";
 import { counted } from "../../robots/engine/format.ts";
 import { progressOn, type ProgressView } from "../../coordinator/ui/terminal/progress.ts";
-import { hasColour } from "../../coordinator/ui/terminal/terminal.ts";
+import { hasColor } from "../../coordinator/ui/terminal/terminal.ts";
 import type { Verdict } from "../../coordinator/workbench/checkers/history.ts";
 import { lookUpIn, MessageLog } from "../../coordinator/workbench/record/message_log.ts";
 import { commandOf } from "../../coordinator/workbench/page/plan_flags.ts";
@@ -153,7 +153,7 @@ class TestCommand {
     );
   }
 
-  async #shrink(target: Target, { tested, folder }: Kept): Promise<ShrunkAndTold | undefined> {
+  async #shrink(target: Target, { tested, directory }: Kept): Promise<ShrunkAndTold | undefined> {
     const { program } = target;
     const { valid, complaints } = tested.outcome;
     // A smaller test says nothing about a figure that is too high.
@@ -172,22 +172,22 @@ class TestCommand {
           note: `shrinking: ${script.operations.length} operations left`,
         }),
     });
-    if (folder !== undefined) await keepCase(folder, target.name, shrunk);
+    if (directory !== undefined) await keepCase(directory, target.name, shrunk);
     return told(shrunk, program);
   }
 
   #print(kept: Kept, shrunk: ShrunkAndTold | undefined): void {
     this.#progress.close();
-    const { tested, folder } = kept;
+    const { tested, directory } = kept;
     if (this.#flags.json === true) {
       const { outcome, trace } = tested;
-      const result = { ...(outcome.results as object), trace, folder: folder ?? null };
+      const result = { ...(outcome.results as object), trace, directory: directory ?? null };
       process.stdout.write(`${stringifyJson(result)}\n`);
       return;
     }
-    const colour = hasColour(process.stdout, process.env);
-    process.stdout.write(failureReport(tested.outcome, { ...kept, colour }));
-    if (shrunk !== undefined) process.stdout.write(shrunkText(shrunk, folder, colour));
+    const color = hasColor(process.stdout, process.env);
+    process.stdout.write(failureReport(tested.outcome, { ...kept, color }));
+    if (shrunk !== undefined) process.stdout.write(shrunkText(shrunk, directory, color));
   }
 
   #show(progress: { done: number; total: number; noun: string; note?: string }): void {
@@ -229,8 +229,8 @@ function programFlag({ bin, module }: TestFlags): string {
 
 function shrunkText(
   { case: smallest, tested, attempts, messages }: ShrunkAndTold,
-  folder: string | undefined,
-  colour: boolean,
+  directory: string | undefined,
+  color: boolean,
 ): string {
   const { operations, faultEvents } = smallest.script;
   const { rules } = smallest.plan.faults;
@@ -238,8 +238,8 @@ function shrunkText(
   const parts = `${counted(operations.length, "operation")}, ${faults}`;
   const head = `\nThe smallest test with this failure (${counted(attempts, "trial")}): ${parts}\n`;
   const again =
-    folder === undefined
+    directory === undefined
       ? ""
-      : `  again: ${ownCommand()} test --replay ${shellQuote(`${folder}/case.json`)}\n`;
-  return head + failureReport(tested.outcome, { messages, colour }) + again;
+      : `  again: ${ownCommand()} test --replay ${shellQuote(`${directory}/case.json`)}\n`;
+  return head + failureReport(tested.outcome, { messages, color }) + again;
 }

@@ -18,12 +18,12 @@ export interface SweepRow {
   /** The first anomaly: its name and description. */
   readonly anomaly: string | undefined;
   readonly what: string | undefined;
-  readonly folder: string | undefined;
+  readonly directory: string | undefined;
   /** By name; undefined when the run has no such figure. */
   readonly figures: Readonly<Record<string, number | undefined>>;
 }
 
-export function sweepRow({ tested: { outcome }, folder }: Kept): SweepRow {
+export function sweepRow({ tested: { outcome }, directory }: Kept): SweepRow {
   const [first] = outcome.complaints;
   const { seed } = outcome.record.plan;
   return {
@@ -31,7 +31,7 @@ export function sweepRow({ tested: { outcome }, folder }: Kept): SweepRow {
     valid: outcome.valid,
     anomaly: first?.anomaly,
     what: first?.what,
-    folder,
+    directory,
     figures: figuresOf(outcome),
   };
 }
@@ -76,8 +76,8 @@ function failures(rows: readonly SweepRow[]): string[] {
   const failed = rows.filter(({ valid }) => valid !== true);
   const lines = failed
     .slice(0, FAILED_SHOWN)
-    .map(({ seed, valid, anomaly = "", what = "", folder }) => {
-      const where = folder === undefined ? "" : ` (${folder})`;
+    .map(({ seed, valid, anomaly = "", what = "", directory }) => {
+      const where = directory === undefined ? "" : ` (${directory})`;
       return `  seed ${seed}: ${valid === false ? "invalid" : "unknown"}, ${anomaly}: ${what}${where}`;
     });
   const more = failed.length - FAILED_SHOWN;

@@ -28,7 +28,7 @@ export interface TargetRunOptions extends TestOptions {
   /** Receives what nodes write to stderr. */
   readonly log: (node: string, line: string) => void;
   /** Where those lines are kept, a file for each node. */
-  readonly logFolder?: string;
+  readonly logDirectory?: string;
   /** In virtual time. */
   readonly progress: (nowNs: number) => void;
 }
@@ -108,8 +108,8 @@ function programTarget(bin: string): Target {
       const clock = new WallClock();
       try {
         const { args } = options.plan;
-        const { log, logFolder } = options;
-        const kept = logFolder === undefined ? {} : { logFolder };
+        const { log, logDirectory } = options;
+        const kept = logDirectory === undefined ? {} : { logDirectory };
         return await test(options, clock, processHost({ clock, bin, args, log, ...kept }));
       } finally {
         clock.stop();
@@ -120,20 +120,20 @@ function programTarget(bin: string): Target {
 
 /** What the nodes of a module write to stderr. */
 class ModuleLogs {
-  readonly #options: Pick<TargetRunOptions, "log" | "logFolder">;
+  readonly #options: Pick<TargetRunOptions, "log" | "logDirectory">;
   readonly #sinks = new Map<string, ReturnType<typeof fileSink>>();
 
-  constructor(options: Pick<TargetRunOptions, "log" | "logFolder">) {
+  constructor(options: Pick<TargetRunOptions, "log" | "logDirectory">) {
     this.#options = options;
   }
 
   write(node: string, line: string): void {
-    const { log, logFolder } = this.#options;
+    const { log, logDirectory } = this.#options;
     log(node, line);
-    if (logFolder === undefined) return;
+    if (logDirectory === undefined) return;
     let sink = this.#sinks.get(node);
     if (sink === undefined) {
-      sink = fileSink(join(logFolder, `${fileName(node)}.log`));
+      sink = fileSink(join(logDirectory, `${fileName(node)}.log`));
       this.#sinks.set(node, sink);
     }
     sink.write(`${line}\n`);

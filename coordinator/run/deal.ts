@@ -46,7 +46,7 @@ export function configOf(options: RunOptions, wordCount: number): RunConfig {
     );
   }
   const { seed, robots, copies, gossipMs, quietMs, timeoutMs, inboxMax } = options;
-  const { exchange, fanout, ticks, folder, secret } = options;
+  const { exchange, fanout, ticks, directory, secret } = options;
   return {
     version: VERSION,
     seed,
@@ -59,7 +59,7 @@ export function configOf(options: RunOptions, wordCount: number): RunConfig {
     exchange,
     fanout,
     ticks,
-    folder,
+    directory,
     secret: { wordCount, bytes: secret.length, sha256: sha256(secret) },
   };
 }

@@ -6,20 +6,20 @@
 import { createWriteStream, type WriteStream } from "node:fs";
 import { access, constants, mkdir, readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { makeFolders } from "../../robots/storage/make_folders.ts";
+import { makeDirectories } from "../../robots/storage/make_folders.ts";
 import { removeHalfWritten } from "../../robots/storage/write_atomically.ts";
 import type { HearsayEvent } from "../../robots/runtime/events.ts";
 import { isRunName, type RunName } from "../../robots/redis/keys.ts";
-import { resultFolder } from "../../robots/redis/result_folder.ts";
+import { resultDirectory } from "../../robots/redis/result_folder.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
 
-export class RunFolder {
+export class RunDirectory {
   readonly path: string;
   #events: WriteStream | undefined;
   #created = false;
 
-  constructor(dir: string, run: RunName, folder?: string) {
-    this.path = resultFolder(dir, run, folder);
+  constructor(dir: string, run: RunName, directory?: string) {
+    this.path = resultDirectory(dir, run, directory);
   }
 
   /**
@@ -29,7 +29,7 @@ export class RunFolder {
    */
   async create(): Promise<void> {
     try {
-      makeFolders(dirname(this.path));
+      makeDirectories(dirname(this.path));
       await mkdir(this.path);
       this.#created = true;
     } catch (error) {
@@ -105,7 +105,7 @@ export interface RecordedRun {
   readonly run: RunName;
   /** ISO 8601. */
   readonly startedAt: string;
-  readonly folder: string;
+  readonly directory: string;
   /** The Redis that it uses, for commands without --redis. */
   readonly redis: string;
   readonly hasEnded: boolean;
@@ -113,11 +113,11 @@ export interface RecordedRun {
 
 /** The last run of this name whose run.json names a Redis. */
 export async function recordedRun(dir: string, run: RunName): Promise<RecordedRun | undefined> {
-  const folders = await readdir(dir).catch((): string[] => []);
+  const directories = await readdir(dir).catch((): string[] => []);
   // Those of repeated runs have the time in their names, so the last one is the newest.
-  const own = folders.filter((name) => name === run || name.startsWith(`${run}-`)).sort();
-  for (const folder of own.reverse()) {
-    const recorded = await recordIn(join(dir, folder));
+  const own = directories.filter((name) => name === run || name.startsWith(`${run}-`)).sort();
+  for (const directory of own.reverse()) {
+    const recorded = await recordIn(join(dir, directory));
     if (recorded?.run === run) return recorded;
   }
   return undefined;
@@ -125,8 +125,8 @@ export async function recordedRun(dir: string, run: RunName): Promise<RecordedRu
 
 /** What began last in `dir`. */
 export async function newestRun(dir: string): Promise<RecordedRun | undefined> {
-  const folders = await readdir(dir).catch((): string[] => []);
-  const runs = await Promise.all(folders.map((folder) => recordIn(join(dir, folder))));
+  const directories = await readdir(dir).catch((): string[] => []);
+  const runs = await Promise.all(directories.map((directory) => recordIn(join(dir, directory))));
   return runs
     .filter((run) => run !== undefined)
     .reduce<RecordedRun | undefined>(
@@ -136,13 +136,13 @@ export async function newestRun(dir: string): Promise<RecordedRun | undefined> {
 }
 
 /** `undefined`: another program's folder, or a run that is just beginning. */
-export async function recordIn(folder: string): Promise<RecordedRun | undefined> {
+export async function recordIn(directory: string): Promise<RecordedRun | undefined> {
   try {
-    const content = await readFile(join(folder, "run.json"), "utf8");
+    const content = await readFile(join(directory, "run.json"), "utf8");
     const record = JSON.parse(content) as Record<string, unknown>;
     const { run, redis, startedAt, result } = record;
     if (typeof run !== "string" || !isRunName(run) || typeof redis !== "string") return undefined;
-    return { run, folder, redis, startedAt: String(startedAt), hasEnded: result !== undefined };
+    return { run, directory, redis, startedAt: String(startedAt), hasEnded: result !== undefined };
   } catch {
     return undefined;
   }

@@ -26,7 +26,7 @@ import { RunStore } from "../../robots/redis/run_store.ts";
 import { RefusalWatch } from "./refusal_watch.ts";
 import { redactRedisUrl } from "../../robots/redis/url.ts";
 import { hasEnded, type RunConfig, type RunState } from "../../robots/redis/run_config.ts";
-import { RunFolder } from "./output_folder.ts";
+import { RunDirectory } from "./output_folder.ts";
 import type { RunOptions } from "./options.ts";
 import { RunReport } from "./report.ts";
 import type { RunOutcome, RunView, RunWatcher } from "./observe/run_view.ts";
@@ -50,7 +50,7 @@ export class Run {
   readonly #watcher: RunWatcher;
   #logger: Logger;
   #log: LogFile | undefined;
-  readonly #folder: RunFolder;
+  readonly #directory: RunDirectory;
   readonly #commands: Redis;
   readonly #blocking: Redis;
   readonly #store: RunStore;
@@ -77,7 +77,7 @@ export class Run {
     this.#redis = redis;
     this.#watcher = watcher;
     this.#logger = logger;
-    this.#folder = new RunFolder(options.dir, options.run, options.folder);
+    this.#directory = new RunDirectory(options.dir, options.run, options.directory);
     const words = cutSecret(options);
     this.#config = configOf(options, words.length);
     this.#shares = dealSecret(words, this.#config);
@@ -119,7 +119,7 @@ export class Run {
     } finally {
       await this.#nemeses?.stop();
       await host?.close();
-      await this.#folder.close();
+      await this.#directory.close();
       this.#watcher.close();
       await Promise.all([close(this.#commands), close(this.#blocking)]);
       this.#log?.close();
@@ -127,8 +127,8 @@ export class Run {
   }
 
   /** Where report.html will be. */
-  get folder(): string {
-    return this.#folder.path;
+  get directory(): string {
+    return this.#directory.path;
   }
 
   /**
@@ -140,7 +140,7 @@ export class Run {
   async prepare(welcome: () => Promise<void> = async () => {}): Promise<void> {
     const { run } = this.#options;
     try {
-      await this.#folder.create();
+      await this.#directory.create();
       await Promise.all([whenReady(this.#commands), whenReady(this.#blocking)]);
       if (!(await this.#store.create(this.#config))) {
         throw new UserError(
@@ -150,10 +150,10 @@ export class Run {
       if (this.#watcher.ownsTerminal) this.#logToFile();
       await welcome();
       await retryFor(PATIENCE_MS, () => this.#open());
-      await this.#folder.record(this.#record());
+      await this.#directory.record(this.#record());
     } catch (error) {
       // The run never began, so its folder is removed.
-      await this.#folder.discard();
+      await this.#directory.discard();
       await Promise.all([close(this.#commands), close(this.#blocking)]);
       this.#watcher.close();
       throw error;
@@ -169,7 +169,7 @@ export class Run {
 
   #logToFile(): void {
     const { run, hostName: host, logLevel } = this.#options;
-    this.#log = new LogFile(join(this.#folder.path, "log.jsonl"), logLevel, { run, host });
+    this.#log = new LogFile(join(this.#directory.path, "log.jsonl"), logLevel, { run, host });
     this.#logger = this.#log.logger;
   }
 
@@ -253,7 +253,7 @@ export class Run {
       for (const event of events) {
         this.#tally.apply(event);
         this.#nemeses?.heard(event);
-        this.#folder.log(event);
+        this.#directory.log(event);
         this.#report?.heard(event);
       }
       void this.#backlogs?.refresh([...this.#places, ...this.#tally.robots.keys()]);
@@ -356,9 +356,10 @@ export class Run {
     const neverFired = this.#neverFired();
     const counts = this.#rules.map((words) => [words, this.#tally.fired.get(words) ?? 0]);
     const fired: unknown = Object.fromEntries(counts);
-    await this.#folder.record({ ...this.#record(), result, problems, fired, neverFired });
-    if (this.#report !== undefined) await this.#folder.report(this.#report.page(result, problems));
-    return { result, problems, folder: this.#folder.path, neverFired };
+    await this.#directory.record({ ...this.#record(), result, problems, fired, neverFired });
+    if (this.#report !== undefined)
+      await this.#directory.report(this.#report.page(result, problems));
+    return { result, problems, directory: this.#directory.path, neverFired };
   }
 
   /** What the winner wrote, if this machine can read it. */

@@ -44,5 +44,5 @@ export type {
   Occasion,
   System,
   SystemNode,
-  SystemSurroundings,
+  SystemEnvironment,
 } from "./world/system/system.ts";

@@ -8,7 +8,7 @@ import { createWriteStream, type WriteStream } from "node:fs";
 import { mkdir, readdir, readFile, rename, stat, symlink, writeFile } from "node:fs/promises";
 import { dirname, join, relative, resolve } from "node:path";
 import { parseJson } from "../../robots/engine/json.ts";
-import { makeFolders } from "../../robots/storage/make_folders.ts";
+import { makeDirectories } from "../../robots/storage/make_folders.ts";
 import type { Verdict } from "./checkers/history.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
 import type { TestPlan } from "./plan.ts";
@@ -58,7 +58,7 @@ export async function openStore(
   const time = now.toISOString().replaceAll(/[-:]/g, "");
   const name = `${time}-${fileName(seed).slice(0, SEED_MAX)}`;
   try {
-    makeFolders(join(dir, workload));
+    makeDirectories(join(dir, workload));
     const path = await makeNew(resolve(dir, workload, name));
     await pointTo(resolve(dir), path);
     return storedRun(path);
@@ -144,7 +144,7 @@ function storedRun(path: string): StoredRun {
       throw new RangeError(`cannot store a file because its name must be plain: got ${name}`);
     }
     const file = join(path, name);
-    makeFolders(dirname(file));
+    makeDirectories(dirname(file));
     return file;
   };
   return {

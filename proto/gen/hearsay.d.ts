@@ -12,7 +12,7 @@ export namespace hearsay {
             constructor(p?: hearsay.v1.Envelope.$Properties);
             $unknowns?: Uint8Array[];
             from: string;
-            boot: number;
+            generation: number;
             seq: number;
             lamport: number;
             wantsUpdate: boolean;
@@ -27,7 +27,7 @@ export namespace hearsay {
         namespace Envelope {
             interface $Properties {
                 from?: (string|null);
-                boot?: (number|null);
+                generation?: (number|null);
                 seq?: (number|null);
                 lamport?: (number|null);
                 wantsUpdate?: (boolean|null);
@@ -128,7 +128,7 @@ export namespace hearsay {
             $unknowns?: Uint8Array[];
             kind: string;
             robot: string;
-            boot: number;
+            generation: number;
             count: number;
             messageIds: string[];
             known: number;
@@ -153,7 +153,7 @@ export namespace hearsay {
             interface $Properties {
                 kind?: (string|null);
                 robot?: (string|null);
-                boot?: (number|null);
+                generation?: (number|null);
                 count?: (number|null);
                 messageIds?: (string[]|null);
                 known?: (number|null);

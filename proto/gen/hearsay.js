@@ -32,7 +32,7 @@ export const hearsay = $root.hearsay = (() => {
              * Properties of an Envelope.
              * @typedef {Object} hearsay.v1.Envelope.$Properties
              * @property {string|null} [from] Envelope from
-             * @property {number|null} [boot] Envelope boot
+             * @property {number|null} [generation] Envelope generation
              * @property {number|null} [seq] Envelope seq
              * @property {number|null} [lamport] Envelope lamport
              * @property {boolean|null} [wantsUpdate] Envelope wantsUpdate
@@ -80,12 +80,12 @@ export const hearsay = $root.hearsay = (() => {
             Envelope.prototype.from = "";
 
             /**
-             * Envelope boot.
-             * @member {number} boot
+             * Envelope generation.
+             * @member {number} generation
              * @memberof hearsay.v1.Envelope
              * @instance
              */
-            Envelope.prototype.boot = 0;
+            Envelope.prototype.generation = 0;
 
             /**
              * Envelope seq.
@@ -176,8 +176,8 @@ export const hearsay = $root.hearsay = (() => {
                     throw $Error("max depth exceeded");
                 if (m.from != null && $Object.hasOwnProperty.call(m, "from") && m.from !== "")
                     w.uint32(/* id 1, wireType 2 =*/10).string(m.from);
-                if (m.boot != null && $Object.hasOwnProperty.call(m, "boot") && m.boot !== 0)
-                    w.uint32(/* id 2, wireType 0 =*/16).uint32(m.boot);
+                if (m.generation != null && $Object.hasOwnProperty.call(m, "generation") && m.generation !== 0)
+                    w.uint32(/* id 2, wireType 0 =*/16).uint32(m.generation);
                 if (m.seq != null && $Object.hasOwnProperty.call(m, "seq") && m.seq !== 0)
                     w.uint32(/* id 3, wireType 0 =*/24).uint32(m.seq);
                 if (m.lamport != null && $Object.hasOwnProperty.call(m, "lamport") && m.lamport !== 0)
@@ -249,9 +249,9 @@ export const hearsay = $root.hearsay = (() => {
                             if (u !== 0)
                                 break;
                             if (v = r.uint32())
-                                m.boot = v;
+                                m.generation = v;
                             else
-                                delete m.boot;
+                                delete m.generation;
                             continue;
                         }
                     case 3: {
@@ -928,7 +928,7 @@ export const hearsay = $root.hearsay = (() => {
              * @typedef {Object} hearsay.v1.Event.$Properties
              * @property {string|null} [kind] Event kind
              * @property {string|null} [robot] Event robot
-             * @property {number|null} [boot] Event boot
+             * @property {number|null} [generation] Event generation
              * @property {number|null} [count] Event count
              * @property {Array.<string>|null} [messageIds] Event messageIds
              * @property {number|null} [known] Event known
@@ -997,12 +997,12 @@ export const hearsay = $root.hearsay = (() => {
             Event.prototype.robot = "";
 
             /**
-             * Event boot.
-             * @member {number} boot
+             * Event generation.
+             * @member {number} generation
              * @memberof hearsay.v1.Event
              * @instance
              */
-            Event.prototype.boot = 0;
+            Event.prototype.generation = 0;
 
             /**
              * Event count.
@@ -1152,8 +1152,8 @@ export const hearsay = $root.hearsay = (() => {
                     w.uint32(/* id 1, wireType 2 =*/10).string(m.kind);
                 if (m.robot != null && $Object.hasOwnProperty.call(m, "robot") && m.robot !== "")
                     w.uint32(/* id 2, wireType 2 =*/18).string(m.robot);
-                if (m.boot != null && $Object.hasOwnProperty.call(m, "boot") && m.boot !== 0)
-                    w.uint32(/* id 3, wireType 0 =*/24).uint32(m.boot);
+                if (m.generation != null && $Object.hasOwnProperty.call(m, "generation") && m.generation !== 0)
+                    w.uint32(/* id 3, wireType 0 =*/24).uint32(m.generation);
                 if (m.count != null && $Object.hasOwnProperty.call(m, "count") && m.count !== 0)
                     w.uint32(/* id 5, wireType 0 =*/40).uint32(m.count);
                 if (m.messageIds != null && m.messageIds.length) {
@@ -1260,9 +1260,9 @@ export const hearsay = $root.hearsay = (() => {
                             if (u !== 0)
                                 break;
                             if (v = r.uint32())
-                                m.boot = v;
+                                m.generation = v;
                             else
-                                delete m.boot;
+                                delete m.generation;
                             continue;
                         }
                     case 5: {

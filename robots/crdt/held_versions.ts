@@ -6,7 +6,7 @@
  * @module
  */
 import type { VersionRun, Versioned, Versions } from "./entries.ts";
-import { forgetEnded, hasEnded, isEndedLives, lastLifeIn } from "./lives.ts";
+import { forgetEnded, hasEnded, isEndedGenerations, lastGenerationIn } from "./lives.ts";
 import { type VersionVector, versionOf } from "./version_vector.ts";
 
 interface Held {
@@ -54,9 +54,9 @@ export class HeldVersions implements Versions {
    *
    * @param ended The origin that stands for them.
    */
-  forget(ended: string, life: number): void {
-    if (life <= versionOf(this.#seen, ended)) return;
-    this.#seen.set(ended, life);
+  forget(ended: string, generation: number): void {
+    if (generation <= versionOf(this.#seen, ended)) return;
+    this.#seen.set(ended, generation);
     forgetEnded(this.#seen, this.#seen);
     for (const [origin, { keys }] of this.#held) {
       if (keys.size === 0 && hasEnded(this.#seen, origin)) this.#held.delete(origin);
@@ -167,13 +167,13 @@ export class ReplacedVersions extends HeldVersions {
   }
 
   /** The number of the last life of a node up to `upTo` that is known here; or 0. */
-  lastLifeOf(id: string, upTo = Infinity): number {
-    return lastLifeIn(this.#mentioned, id, upTo);
+  lastGenerationOf(id: string, upTo = Infinity): number {
+    return lastGenerationIn(this.#mentioned, id, upTo);
   }
 
-  override forget(ended: string, life: number): void {
-    super.forget(ended, life);
-    this.#mentioned.set(ended, Math.max(life, versionOf(this.#mentioned, ended)));
+  override forget(ended: string, generation: number): void {
+    super.forget(ended, generation);
+    this.#mentioned.set(ended, Math.max(generation, versionOf(this.#mentioned, ended)));
     forgetEnded(this.#mentioned, this.#mentioned);
   }
 
@@ -188,7 +188,7 @@ export class ReplacedVersions extends HeldVersions {
    */
   override adopt(theirs: VersionVector): void {
     for (const [origin, version] of theirs) {
-      if (isEndedLives(origin)) {
+      if (isEndedGenerations(origin)) {
         if (hasEnded(new Map([[origin, version]]), this.#own)) this.mention(origin, version);
         else this.forget(origin, version);
         continue;

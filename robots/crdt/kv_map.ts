@@ -27,7 +27,7 @@ import {
   readWrite,
   writeWrite,
 } from "./kv_write.ts";
-import { endedLivesOf, forgetEnded, isEndedLives, lastLifeIn } from "./lives.ts";
+import { endedGenerationsOf, forgetEnded, isEndedGenerations, lastGenerationIn } from "./lives.ts";
 import type { SeenBy } from "./stable_cut.ts";
 import { keysWithin, type Tombstone, TombstoneCollector } from "./tombstone_collector.ts";
 import { mergeClocks, type VectorClock } from "./vector_clock.ts";
@@ -217,8 +217,8 @@ export class KvMap extends EntryMap<KvWrite> {
   get isCollected(): boolean {
     if (this.#tombstones.size > 0) return false;
     const { cut } = this.#collector;
-    const ended = [...this.versions.seen()].filter(([origin]) => isEndedLives(origin));
-    return ended.every(([origin, life]) => life <= versionOf(cut, origin));
+    const ended = [...this.versions.seen()].filter(([origin]) => isEndedGenerations(origin));
+    return ended.every(([origin, generation]) => generation <= versionOf(cut, origin));
   }
 
   /**
@@ -231,19 +231,19 @@ export class KvMap extends EntryMap<KvWrite> {
    *
    * @returns Whether there was anything to forget.
    */
-  forgetLives(id: string, life: number): boolean {
-    const ended = endedLivesOf(id);
-    const last = this.lastLifeOf(id, life);
+  forgetGenerations(id: string, generation: number): boolean {
+    const ended = endedGenerationsOf(id);
+    const last = this.lastGenerationOf(id, generation);
     if (last <= this.versions.seenOf(ended)) return false;
     this.versions.forget(ended, last);
     return true;
   }
 
   /** The number of the last life of a node up to `upTo` of which anybody has seen a write; or 0. */
-  lastLifeOf(id: string, upTo = Infinity): number {
+  lastGenerationOf(id: string, upTo = Infinity): number {
     // Others may name a life whose writes were replaced before they got here.
-    const named = [...this.seenBy.values()].map((seen) => lastLifeIn(seen, id, upTo));
-    return Math.max(...named, this.versions.lastLifeOf(id, upTo));
+    const named = [...this.seenBy.values()].map((seen) => lastGenerationIn(seen, id, upTo));
+    return Math.max(...named, this.versions.lastGenerationOf(id, upTo));
   }
 
   protected override joinValues(

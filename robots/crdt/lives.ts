@@ -17,8 +17,14 @@ const RADIX = 36;
 const DIGITS = 11;
 
 /** The name under which a life of a node writes; later ones are greater. The node's own may have dots, too. */
-export function lifeName({ id, life }: { readonly id: string; readonly life: number }): string {
-  return `${id}.${life.toString(RADIX).padStart(DIGITS, "0")}`;
+export function generationName({
+  id,
+  generation,
+}: {
+  readonly id: string;
+  readonly generation: number;
+}): string {
+  return `${id}.${generation.toString(RADIX).padStart(DIGITS, "0")}`;
 }
 
 /** The node whose life this is. */
@@ -27,12 +33,12 @@ export function nodeOf(name: string): string {
 }
 
 /** The number of a life. */
-export function numberOfLife(name: string): number {
+export function numberOfGeneration(name: string): number {
   return Number.parseInt(name.slice(name.lastIndexOf(".") + 1), RADIX);
 }
 
 /** The number of the last life of a node up to `upTo` that `vector` names, or counts as ended; or 0. */
-export function lastLifeIn(
+export function lastGenerationIn(
   vector: ReadonlyMap<string, number>,
   id: string,
   upTo = Infinity,
@@ -40,18 +46,19 @@ export function lastLifeIn(
   let last = 0;
   for (const [name, version] of vector) {
     if (!name.startsWith(id) || nodeOf(name) !== id) continue;
-    const life = isEndedLives(name) ? version : numberOfLife(name);
-    if (life <= upTo && life > last && Number.isSafeInteger(life)) last = life;
+    const generation = isEndedGenerations(name) ? version : numberOfGeneration(name);
+    if (generation <= upTo && generation > last && Number.isSafeInteger(generation))
+      last = generation;
   }
   return last;
 }
 
 /** The origin that stands for lives of `id` that have ended. */
-export function endedLivesOf(id: string): string {
+export function endedGenerationsOf(id: string): string {
   return `${id}.`;
 }
 
-export function isEndedLives(origin: string): boolean {
+export function isEndedGenerations(origin: string): boolean {
   return origin.endsWith(".");
 }
 
@@ -60,7 +67,7 @@ export function hasEnded(vector: ReadonlyMap<string, number>, origin: string): b
   const dot = origin.lastIndexOf(".");
   if (dot < 0 || dot === origin.length - 1) return false;
   const last = vector.get(origin.slice(0, dot + 1));
-  return last !== undefined && numberOfLife(origin) <= last;
+  return last !== undefined && numberOfGeneration(origin) <= last;
 }
 
 /** Removes the origins that have ended according to `vector`. */

@@ -11,7 +11,7 @@
  * @module
  */
 import type { ByteReader, ByteWriter } from "./bytes.ts";
-import { forgetEnded, hasEnded, isEndedLives } from "./lives.ts";
+import { forgetEnded, hasEnded, isEndedGenerations } from "./lives.ts";
 
 /** Highest version seen, by origin; an absent origin counts as 0, and 0 is never written. */
 export type VersionVector = ReadonlyMap<string, number>;
@@ -32,7 +32,7 @@ export function mergeVersions(a: VersionVector, b: VersionVector): VersionVector
   for (const [origin, version] of b) {
     if (version <= versionOf(merged, origin)) continue;
     merged.set(origin, version);
-    hasForgotten ||= isEndedLives(origin);
+    hasForgotten ||= isEndedGenerations(origin);
   }
   if (hasForgotten) forgetEnded(merged, merged);
   return merged;

@@ -9,7 +9,7 @@ declare const brand: unique symbol;
 /** Names one robot in its run: 1 to 64 letters, digits, `_`, `.` or `-`, which is not the first. */
 export type RobotId = string & { readonly [brand]: "RobotId" };
 
-/** `robot-boot-seq`: unique for ever, because every incarnation has a new boot number. */
+/** `robot-generation-seq`: unique for ever, because every incarnation has a new generation number. */
 export type MessageId = string & { readonly [brand]: "MessageId" };
 
 const ROBOT_ID = /^[A-Za-z0-9_.][A-Za-z0-9_.-]{0,63}$/;
@@ -32,13 +32,13 @@ export function robotName(index: number): RobotId {
   return `r${index + 1}` as RobotId;
 }
 
-/** Identifies a message: number `seq` of incarnation `boot` of robot `from`. */
+/** Identifies a message: number `seq` of incarnation `generation` of robot `from`. */
 export interface Origin {
   readonly from: RobotId;
-  readonly boot: number;
+  readonly generation: number;
   readonly seq: number;
 }
 
-export function messageId({ from, boot, seq }: Origin): MessageId {
-  return `${from}-${boot}-${seq}` as MessageId;
+export function messageId({ from, generation, seq }: Origin): MessageId {
+  return `${from}-${generation}-${seq}` as MessageId;
 }

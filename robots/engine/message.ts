@@ -24,7 +24,7 @@ export type Draft<Summary, Update> = {
 export function emptyDraft<Summary, Update>(): Draft<Summary, Update> {
   return {
     from: "" as RobotId,
-    boot: 0,
+    generation: 0,
     seq: 0,
     lamport: 0,
     wantsUpdate: false,

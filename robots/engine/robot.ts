@@ -34,7 +34,7 @@ export const EXCHANGES: readonly Exchange[] = ["push-pull", "pull", "push"];
 export interface RobotOptions<Summary, Update> {
   readonly id: RobotId;
   /** The number of this incarnation, from 1: makes message ids unique for ever. */
-  readonly boot: number;
+  readonly generation: number;
   readonly replica: Replica<Summary, Update>;
   /** @default "push-pull" */
   readonly exchange?: Exchange;
@@ -79,11 +79,11 @@ export const SUSPENDED_NUMBERS = 4;
 /** One number holds the incarnation and two flags. */
 const CONVERGED_FLAG = 1;
 const DONE_FLAG = 2;
-const BOOT_UNIT = 4;
+const GENERATION_UNIT = 4;
 
 export class Robot<Summary, Update> {
   #id: RobotId;
-  #boot: number;
+  #generation: number;
   readonly replica: Replica<Summary, Update>;
   readonly #exchange: Exchange;
   readonly #fanout: number;
@@ -98,7 +98,7 @@ export class Robot<Summary, Update> {
 
   constructor(options: RobotOptions<Summary, Update>) {
     this.#id = options.id;
-    this.#boot = options.boot;
+    this.#generation = options.generation;
     this.replica = options.replica;
     this.#exchange = options.exchange ?? "push-pull";
     this.#fanout = options.fanout ?? 1;
@@ -109,8 +109,8 @@ export class Robot<Summary, Update> {
     return this.#id;
   }
 
-  get boot(): number {
-    return this.#boot;
+  get generation(): number {
+    return this.#generation;
   }
 
   get lamport(): number {
@@ -201,7 +201,7 @@ export class Robot<Summary, Update> {
    */
   suspend(memory: Float64Array, at: number): void {
     const flags = (this.#converged ? CONVERGED_FLAG : 0) + (this.#done ? DONE_FLAG : 0);
-    memory[at] = this.#boot * BOOT_UNIT + flags;
+    memory[at] = this.#generation * GENERATION_UNIT + flags;
     memory[at + 1] = this.#seq;
     memory[at + 2] = this.#lamport;
     memory[at + 3] = this.#quiescence.lastNewsMs;
@@ -211,8 +211,8 @@ export class Robot<Summary, Update> {
   resume(position: number, memory: Float64Array, at: number): void {
     this.#id = this.#roster.at(position);
     this.#position = position;
-    const flags = memory[at]! % BOOT_UNIT;
-    this.#boot = (memory[at]! - flags) / BOOT_UNIT;
+    const flags = memory[at]! % GENERATION_UNIT;
+    this.#generation = (memory[at]! - flags) / GENERATION_UNIT;
     this.#seq = memory[at + 1]!;
     this.#lamport = memory[at + 2]!;
     this.#quiescence.news(memory[at + 3]!);
@@ -263,7 +263,7 @@ export class Robot<Summary, Update> {
   ): void {
     const { draft } = effects;
     draft.from = this.#id;
-    draft.boot = this.#boot;
+    draft.generation = this.#generation;
     draft.seq = this.#seq += 1;
     draft.lamport = this.#lamport = stamped(this.#lamport);
     draft.wantsUpdate = wantsUpdate;

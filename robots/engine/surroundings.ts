@@ -7,7 +7,7 @@
 /** Cancels a timer; has no effect after it has fired. */
 export type Cancel = () => void;
 
-export interface Surroundings {
+export interface Environment {
   /** Milliseconds since any fixed moment. Nodes may disagree. */
   readonly nowMs: () => number;
   /** A number uniform in [0, 1). */

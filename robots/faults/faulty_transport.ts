@@ -5,7 +5,7 @@
  * @module
  */
 import type { RobotId } from "../engine/ids.ts";
-import type { Surroundings } from "../engine/surroundings.ts";
+import type { Environment } from "../engine/surroundings.ts";
 import { REAL_TIME } from "../platform/clock.ts";
 import {
   MESSAGE_BYTES_MAX,
@@ -30,17 +30,17 @@ export const HELD_MESSAGES_MAX = 16_384;
 export const HELD_BYTES_MAX = 64 * 1024 * 1024;
 
 /** Calls that are due together must come in order. */
-export type Timers = Pick<Surroundings, "nowMs" | "after">;
+export type Timers = Pick<Environment, "nowMs" | "after">;
 
 export interface FaultyTransportOptions {
   readonly inner: Transport;
   /** @default NO_FAULTS */
   readonly plan?: FaultPlan;
-  /** Used when a plan has no seed. One that names the boot gives every life its own luck. */
+  /** Used when a plan has no seed. One that names the generation gives every life its own luck. */
   readonly seed: string;
   /**
    * As `seed`, for what all robots must agree on, such as who is on which side of a partition: so it
-   * must not name the robot or its boot.
+   * must not name the robot or its generation.
    *
    * @default `seed`
    */

@@ -25,7 +25,7 @@ const LOOP_BEGINS_MS_MAX = Number.MAX_SAFE_INTEGER;
 const LOOP_DRAWS = 1_000_000;
 
 /** Rules about lives, for all robots of a run; robots are places in the run's order. */
-export class LifeFaults {
+export class LifecycleFaults {
   /** Whether no rule is about lives. */
   readonly idle: boolean;
   readonly #slow: readonly RobotRule<RuleOf<"slow">>[];

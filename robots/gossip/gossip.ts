@@ -16,7 +16,7 @@ import { randomBelow } from "../engine/random.ts";
 import { Robot } from "../engine/robot.ts";
 import { Roster } from "../engine/roster.ts";
 import { SYNC_CODEC } from "../engine/state_replica.ts";
-import type { Cancel, Surroundings } from "../engine/surroundings.ts";
+import type { Cancel, Environment } from "../engine/surroundings.ts";
 import type { Node } from "../node/node.ts";
 import type { StrategyName } from "../reconcile/strategy.ts";
 import { Driver } from "../runtime/driver.ts";
@@ -35,7 +35,7 @@ export const PERIOD_MS_DEFAULT = 500;
 export const PUSH_MS_DEFAULT = 20;
 
 /** Lives are numbered by chance from 1 to this: the field is an unsigned 32-bit integer. */
-const BOOT_MAX = 2 ** 32 - 1;
+const GENERATION_MAX = 2 ** 32 - 1;
 
 /** Refused messages that are logged. */
 const REFUSALS_LOGGED_MAX = 20;
@@ -60,7 +60,7 @@ export interface GossipOptions {
 }
 
 /** What a replica gossips with. */
-export interface GossipSurroundings extends Surroundings {
+export interface GossipEnvironment extends Environment {
   readonly transport: Transport;
   /** Everybody, this robot too. */
   readonly robots: readonly RobotId[];
@@ -96,7 +96,7 @@ export interface Gossip {
 export function gossiping(node: Node, state: Entries, options: GossipOptions = {}): Gossip {
   const clock = new ClusterClock(() => node.now());
   const names = new RobotNames(node.ids);
-  const surroundings = {
+  const environment = {
     transport: new NodeTransport(node, names, clock),
     robots: names.robots,
     nowMs: () => clock.now(),
@@ -106,16 +106,16 @@ export function gossiping(node: Node, state: Entries, options: GossipOptions = {
     log: node.log.bind(node),
     ...(options.isKept && { journal: new DiskJournal(node.disk, "entries") }),
   };
-  return gossipOver(surroundings, state, options);
+  return gossipOver(environment, state, options);
 }
 
 /** As {@linkcode gossiping}, over any transport. */
 export function gossipOver(
-  surroundings: GossipSurroundings,
+  environment: GossipEnvironment,
   state: Entries,
   options: GossipOptions = {},
 ): Gossip {
-  const { robots, random, after, every, journal, changed } = surroundings;
+  const { robots, random, after, every, journal, changed } = environment;
   const { periodMs = PERIOD_MS_DEFAULT, pushMs = PUSH_MS_DEFAULT } = options;
   const { strategy = "auto" } = options;
   atLeast("periodMs", periodMs, 1);
@@ -142,7 +142,7 @@ export function gossipOver(
       },
     }),
   });
-  const driver = driverFor(surroundings, replica, fanout);
+  const driver = driverFor(environment, replica, fanout);
   const push = (): void => {
     pushing?.();
     pushing = undefined;
@@ -160,7 +160,7 @@ export function gossipOver(
   }
   return {
     replica,
-    now: surroundings.nowMs,
+    now: environment.nowMs,
     push,
     stop() {
       pushing?.();
@@ -172,13 +172,13 @@ export function gossipOver(
 }
 
 function driverFor(
-  { transport, robots, nowMs, random, log }: GossipSurroundings,
+  { transport, robots, nowMs, random, log }: GossipEnvironment,
   replica: GossipReplica,
   fanout: number,
 ): Driver<undefined, Uint8Array> {
   const id = transport.self;
-  const boot = 1 + randomBelow(random, BOOT_MAX);
-  const robot = new Robot({ id, boot, replica, fanout, quietMs: Infinity, nowMs: nowMs() });
+  const generation = 1 + randomBelow(random, GENERATION_MAX);
+  const robot = new Robot({ id, generation, replica, fanout, quietMs: Infinity, nowMs: nowMs() });
   robot.setPeers(new Roster(robots));
   let refusals = 0;
   const driver = new Driver({
@@ -187,7 +187,7 @@ function driverFor(
     transport,
     now: nowMs,
     random,
-    events: new EventBuffer(id, boot, id),
+    events: new EventBuffer(id, generation, id),
     quarantine(evidence, reason, source) {
       refusals += 1;
       if (refusals > REFUSALS_LOGGED_MAX) return;

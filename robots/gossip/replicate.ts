@@ -48,7 +48,7 @@ export function replicate(
   options: ReplicateOptions = {},
 ): Gossip {
   const { changed, log = console.error, ...rest } = options;
-  const surroundings = {
+  const environment = {
     ...REAL_TIME,
     transport,
     robots: [...new Set([transport.self, ...peers.map(robotId)])].sort(),
@@ -59,5 +59,5 @@ export function replicate(
     log,
     ...(changed && { changed }),
   };
-  return gossipOver(surroundings, state, rest);
+  return gossipOver(environment, state, rest);
 }

@@ -174,6 +174,6 @@ function placeOf(cursor: string): [atMs: number, count: number] {
 
 function entryOf<V extends Writable>(cursor: string, value: V): LogEntry<V> {
   const [atMs] = placeOf(cursor);
-  const life = cursor.slice(cursor.indexOf(".") + 1);
-  return { value, atMs, by: nodeOf(life), cursor };
+  const generation = cursor.slice(cursor.indexOf(".") + 1);
+  return { value, atMs, by: nodeOf(generation), cursor };
 }

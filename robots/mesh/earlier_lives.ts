@@ -9,7 +9,7 @@
  * @module
  */
 import type { KvMap } from "../crdt/kv_map.ts";
-import { endedLivesOf } from "../crdt/lives.ts";
+import { endedGenerationsOf } from "../crdt/lives.ts";
 import { versionOf } from "../crdt/version_vector.ts";
 import type { Member } from "./member.ts";
 import type { Membership } from "./membership.ts";
@@ -21,7 +21,7 @@ import type { Membership } from "./membership.ts";
  */
 export type Inherited = (isKnown: boolean) => void;
 
-export class EarlierLives {
+export class GenerationCollector {
   readonly #state: KvMap;
   readonly #membership: Membership;
   readonly #inherited: Inherited;
@@ -49,9 +49,9 @@ export class EarlierLives {
    * remembers it.
    */
   get later(): number | undefined {
-    const { id, life } = this.#membership.self;
-    const last = this.#state.lastLifeOf(id);
-    return last > life ? last : undefined;
+    const { id, generation } = this.#membership.self;
+    const last = this.#state.lastGenerationOf(id);
+    return last > generation ? last : undefined;
   }
 
   /** Forgets their names when nobody can hold more of them. Returns whether there was anything to forget. */
@@ -63,7 +63,7 @@ export class EarlierLives {
     // Whoever has died since then has held no more.
     this.#isWhole = others.every(({ id }) => this.#equal.get(id) === roster);
     if (!this.#isWhole) return false;
-    return this.#state.forgetLives(self.id, self.life - 1);
+    return this.#state.forgetGenerations(self.id, self.generation - 1);
   }
 
   /** Whether the second step waits until all have seen what was written in the first one. */
@@ -74,7 +74,7 @@ export class EarlierLives {
   /** Takes the next step when all members have seen enough. */
   inherit(): void {
     const { collected, node, versions } = this.#state;
-    const ended = endedLivesOf(this.#membership.self.id);
+    const ended = endedGenerationsOf(this.#membership.self.id);
     const last = versions.seenOf(ended);
     if (!this.#isWhole || this.#step === "done" || last === 0) return;
     if (versionOf(collected, ended) < last || versionOf(collected, node) < this.#written) return;

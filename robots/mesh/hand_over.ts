@@ -20,7 +20,7 @@ export async function handOver(core: MeshCore, maxMs: number): Promise<void> {
   const endMs = performance.now() + maxMs;
   const isDone = (): boolean => {
     const others = [...core.state.seenBy].filter(([name]) => name !== core.state.node);
-    return others.some(([name, seen]) => core.lives(name) && !exceedsVersions(all, seen));
+    return others.some(([name, seen]) => core.generations(name) && !exceedsVersions(all, seen));
   };
   while (!core.isOver && core.membership.size > 1 && !isDone() && performance.now() < endMs) {
     // It compares what both have.

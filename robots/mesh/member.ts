@@ -9,7 +9,7 @@
  * @module
  */
 import type { ByteReader, ByteWriter } from "../crdt/bytes.ts";
-import { lifeName } from "../crdt/lives.ts";
+import { generationName } from "../crdt/lives.ts";
 import { hash32 } from "../engine/random.ts";
 
 /**
@@ -26,7 +26,7 @@ export type MemberEventKind = "joined" | "left" | "failed" | "returned";
 export interface Member {
   readonly id: string;
   /** Ascends with each start of the node: milliseconds of its clock, or more. */
-  readonly life: number;
+  readonly generation: number;
   /** Ascends whenever the member refutes what is said of it. */
   readonly incarnation: number;
   readonly status: MemberStatus;
@@ -38,7 +38,7 @@ export interface Member {
 
 /** Below 0 when `b` is newer than `a`; 0 when they say the same. */
 export function compareMembers(a: Member, b: Member): number {
-  return a.life - b.life || a.incarnation - b.incarnation || rankOf(a) - rankOf(b);
+  return a.generation - b.generation || a.incarnation - b.incarnation || rankOf(a) - rankOf(b);
 }
 
 /** Whether it is there, for all that is known. */
@@ -51,35 +51,35 @@ function rankOf({ status }: Member): number {
 }
 
 export function writeMember(writer: ByteWriter, member: Member): void {
-  const { id, life, incarnation, address, accuser = "" } = member;
-  writer.text(id).number(life).number(incarnation).number(rankOf(member)).text(address);
+  const { id, generation, incarnation, address, accuser = "" } = member;
+  writer.text(id).number(generation).number(incarnation).number(rankOf(member)).text(address);
   if (member.status === "suspect") writer.text(accuser);
 }
 
 /** Reads what {@linkcode writeMember} wrote; an unknown status makes `reader` fail. */
 export function readMember(reader: ByteReader): Member {
   const id = reader.text();
-  const life = reader.number();
+  const generation = reader.number();
   const incarnation = reader.number();
   const status = MEMBER_STATUSES[reader.number()];
   const address = reader.text();
   if (id === "" || status === undefined) reader.fail();
-  const member = { id, life, incarnation, status: status ?? "dead", address };
+  const member = { id, generation, incarnation, status: status ?? "dead", address };
   return status === "suspect" ? { ...member, accuser: reader.text() } : member;
 }
 
 /** A hash of its present life; 0 when it has left. */
 export function markOf(member: Member | undefined): number {
-  return member === undefined || member.status === "left" ? 0 : hash32(lifeName(member));
+  return member === undefined || member.status === "left" ? 0 : hash32(generationName(member));
 }
 
 /** What it means when `theirs` replaces what was known. */
 export function eventOf(mine: Member | undefined, theirs: Member): MemberEventKind | undefined {
-  const lives = theirs.status === "alive" || theirs.status === "suspect";
+  const generations = theirs.status === "alive" || theirs.status === "suspect";
   const lived = mine?.status === "alive" || mine?.status === "suspect";
-  if (mine === undefined) return lives ? "joined" : undefined;
-  if (lives && (!lived || mine.life !== theirs.life)) return "returned";
-  if (lives || !lived) return undefined;
+  if (mine === undefined) return generations ? "joined" : undefined;
+  if (generations && (!lived || mine.generation !== theirs.generation)) return "returned";
+  if (generations || !lived) return undefined;
   return theirs.status === "dead" ? "failed" : "left";
 }
 

@@ -10,7 +10,7 @@
  */
 import { samplePeers } from "../engine/peer_sampling.ts";
 import { randomBelow } from "../engine/random.ts";
-import type { Surroundings } from "../engine/surroundings.ts";
+import type { Environment } from "../engine/surroundings.ts";
 import {
   compareMembers,
   displacedBy,
@@ -83,7 +83,7 @@ const GOODBYES = 6;
 const DEAD_RUMOR_MS = 30_000;
 
 export class Membership {
-  readonly #surroundings: Surroundings;
+  readonly #environment: Environment;
   readonly #effects: MembershipEffects;
   readonly #options: Required<Omit<MembershipOptions, "peerTimeoutMs">>;
   readonly #members = new Map<string, Member>();
@@ -100,14 +100,14 @@ export class Membership {
   #isOver = false;
 
   constructor(
-    self: Pick<Member, "id" | "life" | "address">,
-    surroundings: Surroundings,
+    self: Pick<Member, "id" | "generation" | "address">,
+    environment: Environment,
     effects: MembershipEffects,
     options: MembershipOptions = {},
   ) {
     this.#self = { ...self, incarnation: 0, status: "alive" };
     this.#roster = markOf(this.#self);
-    this.#surroundings = surroundings;
+    this.#environment = environment;
     this.#effects = effects;
     const { probeIntervalMs = 1000 } = options;
     const { peerTimeoutMs = 4 * probeIntervalMs } = options;
@@ -119,16 +119,14 @@ export class Membership {
     };
     const leastMs = (): number => Math.max(1, Math.log10(this.size)) * peerTimeoutMs;
     const trusted = (): number => this.members.filter(({ status }) => status === "alive").length;
-    this.#suspicions = new Suspicions(surroundings, leastMs, trusted, (id) =>
-      this.#declareDead(id),
-    );
-    this.#probes = new Probes(surroundings, this.#options, {
+    this.#suspicions = new Suspicions(environment, leastMs, trusted, (id) => this.#declareDead(id));
+    this.#probes = new Probes(environment, this.#options, {
       ping: (to, number) => this.#send(to, PING, number, "", this.#accusationFor(to)),
       ask: (helper, target, number) => this.#send(helper, ASK, number, target),
       helpers: (target) => this.sample(HELPERS, (each) => each.id !== target),
       failed: (id) => this.#accuse(id),
     });
-    this.#later(randomBelow(surroundings.random, probeIntervalMs), () => this.#probe());
+    this.#later(randomBelow(environment.random, probeIntervalMs), () => this.#probe());
     this.#later(this.#syncMs(), () => this.#syncWithAny());
   }
 
@@ -222,7 +220,7 @@ export class Membership {
     return displaced !== undefined;
   }
 
-  readonly #random = (): number => this.#surroundings.random();
+  readonly #random = (): number => this.#environment.random();
 
   #answer(kind: number, from: string, number: number, target: string): void {
     if (kind === PING) this.#send(from, ACK, number);
@@ -259,16 +257,16 @@ export class Membership {
     this.#spread(theirs);
     // What was said before, or of an earlier incarnation, does not count any more.
     this.#suspicions.end(id);
-    if (status === "dead") this.#deadSinceMs.set(id, this.#surroundings.nowMs());
+    if (status === "dead") this.#deadSinceMs.set(id, this.#environment.nowMs());
     else this.#deadSinceMs.delete(id);
     const kind = eventOf(mine, theirs);
     if (kind !== undefined) this.#effects.changed(kind, theirs);
   }
 
   #refute(theirs: Member): void {
-    const { life, incarnation, status } = this.#self;
-    if (theirs.life > life) this.#effects.outlived(theirs);
-    else if (theirs.life === life && theirs.status !== "alive" && status === "alive") {
+    const { generation, incarnation, status } = this.#self;
+    if (theirs.generation > generation) this.#effects.outlived(theirs);
+    else if (theirs.generation === generation && theirs.status !== "alive" && status === "alive") {
       if (theirs.incarnation < incarnation) return;
       this.#self = { ...this.#self, incarnation: theirs.incarnation + 1 };
       this.#probes.health.worsen();
@@ -345,7 +343,7 @@ export class Membership {
 
   /** Living members and those that died lately, by chance. */
   #hearers(): Member[] {
-    const nowMs = this.#surroundings.nowMs();
+    const nowMs = this.#environment.nowMs();
     const all = [...this.#members.values()].filter(
       ({ id, status }) =>
         status === "alive" ||
@@ -383,7 +381,7 @@ export class Membership {
   }
 
   #later(delayMs: number, action: () => void): void {
-    this.#surroundings.after(delayMs, () => {
+    this.#environment.after(delayMs, () => {
       if (!this.#isOver) action();
     });
   }

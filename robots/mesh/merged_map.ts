@@ -49,9 +49,10 @@ export class MergedMap<V extends Json> {
 
   /** Returns whether there was anything to delete. What others add at the same time may go with it. */
   delete(key: string): boolean {
-    const lives = [...(this.#shares.get(key)?.keys() ?? [])];
-    for (const life of lives) this.#store.delete(this.#prefix + key + SEPARATOR + life);
-    return lives.length > 0;
+    const generations = [...(this.#shares.get(key)?.keys() ?? [])];
+    for (const generation of generations)
+      this.#store.delete(this.#prefix + key + SEPARATOR + generation);
+    return generations.length > 0;
   }
 
   /** All keys, or those that begin with `prefix`, ascending. */
@@ -78,10 +79,10 @@ export class MergedMap<V extends Json> {
 
   #note(whole: string, share: Json | undefined): void {
     const end = whole.lastIndexOf(SEPARATOR);
-    const [key, life] = [whole.slice(0, end), whole.slice(end + SEPARATOR.length)];
+    const [key, generation] = [whole.slice(0, end), whole.slice(end + SEPARATOR.length)];
     const shares = new Map(this.#shares.get(key));
-    if (share === undefined) shares.delete(life);
-    else shares.set(life, share);
+    if (share === undefined) shares.delete(generation);
+    else shares.set(generation, share);
     const sorted = [...shares].sort(([a], [b]) => (a < b ? -1 : 1));
     if (shares.size > 0) this.#shares.set(key, new Map(sorted));
     else this.#shares.delete(key);

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { lifeName, nodeOf } from "../crdt/lives.ts";
+import { generationName, nodeOf } from "../crdt/lives.ts";
 import { quote } from "../engine/format.ts";
 import type { RobotId } from "../engine/ids.ts";
 import { REAL_TIME } from "../platform/clock.ts";
@@ -17,8 +17,8 @@ import { handOver } from "./hand_over.ts";
 import type { Member } from "./member.ts";
 import type { MemberEventKind } from "./membership.ts";
 import { senderOf } from "./message.ts";
-import { newLife } from "../engine/life_number.ts";
-import { MeshCore, type MeshSurroundings } from "./mesh_core.ts";
+import { newGeneration } from "../engine/life_number.ts";
+import { MeshCore, type MeshEnvironment } from "./mesh_core.ts";
 import { checkOptions, type MeshOptions } from "./mesh_options.ts";
 import {
   greetRegularly,
@@ -45,7 +45,7 @@ export class Mesh implements AsyncDisposable {
   readonly id: string;
   readonly #transport: MeshTransport;
   readonly #journal: Journal | undefined;
-  readonly #surroundings: MeshSurroundings;
+  readonly #environment: MeshEnvironment;
   readonly #options: MeshOptions;
   readonly #store: MeshStore;
   readonly #map: MeshMap;
@@ -69,14 +69,14 @@ export class Mesh implements AsyncDisposable {
     options: MeshOptions,
     transport: MeshTransport,
     journal: Journal | undefined,
-    life: number,
+    generation: number,
     before: MeshCore | undefined,
   ) {
     this.id = options.id;
     this.#options = options;
     this.#transport = transport;
     this.#journal = journal;
-    this.#surroundings = {
+    this.#environment = {
       ...REAL_TIME,
       after: this.#timers.after,
       wallMs: Date.now,
@@ -96,7 +96,7 @@ export class Mesh implements AsyncDisposable {
     };
     // Whoever does not wait for it need not hear that it never happened.
     this.#joined.promise.catch(() => {});
-    this.#core = this.#begin(life, before);
+    this.#core = this.#begin(generation, before);
     this.#store = new MeshStore(this.#core);
     this.#map = new MeshMap(this.#store, "");
     this.#store.listen("m\0", ({ key, value, by, isContested }) => {
@@ -117,15 +117,15 @@ export class Mesh implements AsyncDisposable {
     checkOptions(options);
     const { id, dir, peers = [] } = options;
     const journal = dir === undefined ? undefined : await openJournal(dir);
-    const life = newLife(Date.now(), Math.random);
+    const generation = newGeneration(Date.now(), Math.random);
     const transport =
       options.transport ??
-      (await openUdp(options, lifeName({ id, life })).catch(async (error: unknown) => {
+      (await openUdp(options, generationName({ id, generation })).catch(async (error: unknown) => {
         await journal?.close();
         throw error;
       }));
-    const mesh = new Mesh(options, transport, journal, life, before && before.#core);
-    transport.onPeer?.(({ id: peer, life: theirs }) => {
+    const mesh = new Mesh(options, transport, journal, generation, before && before.#core);
+    transport.onPeer?.(({ id: peer, generation: theirs }) => {
       if (peer === id) mesh.#metNamesake(theirs);
       else if (!mesh.#core.observers.ids.includes(peer)) mesh.#core.membership.join([peer]);
     });
@@ -347,26 +347,26 @@ export class Mesh implements AsyncDisposable {
     }
   }
 
-  #begin(life: number, outlived?: MeshCore): MeshCore {
+  #begin(generation: number, outlived?: MeshCore): MeshCore {
     const { address } = this.#transport;
     const journal =
       this.#outlived === 0 ? this.#journal : this.#journal && withoutRecords(this.#journal);
     const options = {
       ...this.#options,
       peers: [],
-      life,
+      generation,
       outlived,
       ...(address !== undefined && { address }),
       ...(journal !== undefined && { journal }),
     };
-    return new MeshCore(options, this.#surroundings);
+    return new MeshCore(options, this.#environment);
   }
 
   /**
    * Others know a later life of this node. After a clock was put back one more will do. Otherwise another node has
    * the same name: the one that came later has to go. If somebody answers there, the two find out which that is.
    */
-  #beginAgain(life: number, address = ""): void {
+  #beginAgain(generation: number, address = ""): void {
     if (address !== this.#transport.address)
       tryAdvertisedAddress(address, (at) => this.#transport.greet?.(at));
     this.#outlived += 1;
@@ -375,15 +375,15 @@ export class Mesh implements AsyncDisposable {
     if (this.#isNewcomer && this.#outlived > OUTLIVED_MAX) return this.#leaveToNamesake();
     const peers = this.#core.membership.members.map(({ id }) => id);
     this.#core.stop();
-    this.#core = this.#begin(newLife(Date.now(), Math.random, life), this.#core);
+    this.#core = this.#begin(newGeneration(Date.now(), Math.random, generation), this.#core);
     this.#store.attach(this.#core);
     this.#core.membership.join(peers);
   }
 
   /** Another node has the name of this one: the one that was started later has to go. */
-  #metNamesake(life = ""): void {
-    const { life: own = "" } = this.#transport;
-    if (nodeOf(life) === this.id && life < own) this.#leaveToNamesake();
+  #metNamesake(generation = ""): void {
+    const { generation: own = "" } = this.#transport;
+    if (nodeOf(generation) === this.id && generation < own) this.#leaveToNamesake();
   }
 
   #leaveToNamesake(): void {

@@ -10,17 +10,17 @@
  * @module
  */
 import { KvMap } from "../crdt/kv_map.ts";
-import { lifeName, nodeOf } from "../crdt/lives.ts";
+import { generationName, nodeOf } from "../crdt/lives.ts";
 import { emptyDraft } from "../engine/message.ts";
 import { type RobotId, robotId } from "../engine/ids.ts";
 import { randomBelow } from "../engine/random.ts";
 import { type Effects, Robot } from "../engine/robot.ts";
-import type { Surroundings } from "../engine/surroundings.ts";
+import type { Environment } from "../engine/surroundings.ts";
 import type { Journal } from "../storage/journal.ts";
 import { GossipReplica } from "../gossip/gossip_replica.ts";
 import { equalDigests } from "../reconcile/state_digest.ts";
-import { EarlierLives, type Inherited } from "./earlier_lives.ts";
-import { bootOf } from "../engine/life_number.ts";
+import { GenerationCollector, type Inherited } from "./earlier_lives.ts";
+import { wireGenerationOf } from "../engine/life_number.ts";
 import { isLiving, type Member } from "./member.ts";
 import { decodeGossip, encodeGossip, GOSSIP, MEMBERSHIP, OBSERVE, REPORT } from "./message.ts";
 import { type MemberEventKind, Membership, type MembershipOptions } from "./membership.ts";
@@ -32,8 +32,8 @@ import { JoinGoal, lastSeenOf } from "./seen_by_others.ts";
 
 export interface MeshCoreOptions extends MembershipOptions {
   readonly id: string;
-  /** Higher than those of its earlier lives: {@linkcode newLife}. */
-  readonly life: number;
+  /** Higher than those of its earlier lives: {@linkcode newGeneration}. */
+  readonly generation: number;
   /** A life that was outlived, and has stopped: this one goes on in its place. */
   readonly outlived?: MeshCore | undefined;
   /** Keeps the state for the next life, which begins with it. Absent: nothing outlives this node. */
@@ -49,7 +49,7 @@ export interface MeshCoreOptions extends MembershipOptions {
   readonly syncIntervalMs?: number;
 }
 
-export interface MeshSurroundings extends Surroundings, Attachments {
+export interface MeshEnvironment extends Environment, Attachments {
   /** The clock of the machine, milliseconds since the Unix epoch. */
   readonly wallMs: () => number;
   /** @param once Whether a loss must show: it must not be sent again. */
@@ -65,7 +65,7 @@ export interface MeshSurroundings extends Surroundings, Attachments {
    * Others know a later life of this node, because the clock was put back or because another node has the same
    * name, maybe at `address`. This core must be stopped, and may go on in one with a higher life.
    */
-  readonly outlived: (life: number, address?: string) => void;
+  readonly outlived: (generation: number, address?: string) => void;
   readonly inherited?: Inherited;
 }
 
@@ -79,14 +79,14 @@ export class MeshCore {
   readonly state: KvMap;
   readonly membership: Membership;
   readonly observers: Observers;
-  readonly #surroundings: MeshSurroundings;
+  readonly #environment: MeshEnvironment;
   readonly #options: Required<Pick<MeshCoreOptions, "fanout" | "pushMs" | "syncIntervalMs">>;
   readonly #clock: MeshClock;
   readonly #replica: GossipReplica;
   readonly #robot: Robot<undefined, Uint8Array>;
   readonly #effects: Effects<undefined, Uint8Array>;
   readonly #partners: Partners;
-  readonly #earlier: EarlierLives;
+  readonly #earlier: GenerationCollector;
   #changedMs: number;
   #changedKeys: string[] = [];
   #flushes: { readonly number: number; readonly done: () => void }[] = [];
@@ -95,15 +95,15 @@ export class MeshCore {
   readonly #goal = new JoinGoal();
   #isOver = false;
 
-  constructor(options: MeshCoreOptions, surroundings: MeshSurroundings) {
-    const { id, life, address = "", peers = [], outlived, journal, ...others } = options;
+  constructor(options: MeshCoreOptions, environment: MeshEnvironment) {
+    const { id, generation, address = "", peers = [], outlived, journal, ...others } = options;
     const { fanout = 4, pushMs = 5, syncIntervalMs = 500 } = options;
-    this.#surroundings = surroundings;
+    this.#environment = environment;
     this.#options = { fanout, pushMs, syncIntervalMs };
     this.#isKept = journal !== undefined;
-    this.#clock = new MeshClock(id, surroundings.nowMs, surroundings.wallMs);
-    this.#changedMs = surroundings.nowMs();
-    this.state = new KvMap(lifeName({ id, life }));
+    this.#clock = new MeshClock(id, environment.nowMs, environment.wallMs);
+    this.#changedMs = environment.nowMs();
+    this.state = new KvMap(generationName({ id, generation }));
     for (const key of outlived?.state.keys() ?? []) {
       this.state.join(outlived!.state.entry(key)!, Infinity);
     }
@@ -119,18 +119,18 @@ export class MeshCore {
     });
     this.#robot = new Robot({
       id: robotId(id),
-      boot: bootOf(life),
+      generation: wireGenerationOf(generation),
       replica: this.#replica,
       fanout,
       quietMs: Infinity,
-      nowMs: surroundings.nowMs(),
+      nowMs: environment.nowMs(),
     });
     this.#effects = {
       draft: emptyDraft(),
       send: (to, message) => {
         this.observers.sent(message, to);
         const peer = this.membership.memberOf(to);
-        this.#send(to, GOSSIP, encodeGossip(message, peer?.life ?? 0), false);
+        this.#send(to, GOSSIP, encodeGossip(message, peer?.generation ?? 0), false);
       },
       event: (event) => {
         if (event.kind === "merged") this.#changed();
@@ -138,8 +138,8 @@ export class MeshCore {
       done: () => {},
     };
     this.membership = new Membership(
-      { id, life, address },
-      surroundings,
+      { id, generation, address },
+      environment,
       {
         send: (to, message, once) => this.#send(to, MEMBERSHIP, message, once),
         changed: (kind, member) => this.#memberChanged(kind, member),
@@ -150,9 +150,9 @@ export class MeshCore {
             time: this.#clock.time,
             digest: this.#replica.digest,
             roster: this.membership.roster,
-            attachment: surroundings.attachment?.(),
+            attachment: environment.attachment?.(),
           }),
-        outlived: ({ life: later, address: place }) => surroundings.outlived(later, place),
+        outlived: ({ generation: later, address: place }) => environment.outlived(later, place),
       },
       // Without the outlived core, which would be kept with all that it holds.
       others,
@@ -166,8 +166,8 @@ export class MeshCore {
       met: (observer) => this.membership.dismiss(observer),
       send: (to, report) => this.#send(to, REPORT, report, false),
     });
-    this.#earlier = new EarlierLives(this.state, this.membership, (isKnown) =>
-      surroundings.inherited?.(isKnown),
+    this.#earlier = new GenerationCollector(this.state, this.membership, (isKnown) =>
+      environment.inherited?.(isKnown),
     );
     this.membership.join(peers);
     if (outlived !== undefined) {
@@ -177,7 +177,7 @@ export class MeshCore {
     }
     // What the journal holds says it before anybody can hear of this life.
     this.#later(0, () => void this.#isOutlived());
-    this.#later(randomBelow(surroundings.random, syncIntervalMs), () => this.#sync());
+    this.#later(randomBelow(environment.random, syncIntervalMs), () => this.#sync());
   }
 
   /** The time of the mesh, milliseconds since the Unix epoch. */
@@ -209,18 +209,19 @@ export class MeshCore {
   }
 
   #receiveGossip(body: Uint8Array): void {
-    const [forBoot, message] = decodeGossip(body) ?? [];
-    if (message === undefined || forBoot !== this.#robot.boot) return;
-    const { from, boot } = message;
+    const [targetGeneration, message] = decodeGossip(body) ?? [];
+    if (message === undefined || targetGeneration !== this.#robot.generation) return;
+    const { from } = message;
     // What comes from a life that has ended comes too late: its writes may be forgotten.
-    const { life = NaN } = this.membership.memberOf(from) ?? {};
-    if (bootOf(life) !== boot) return;
+    const { generation = NaN } = this.membership.memberOf(from) ?? {};
+    if (wireGenerationOf(generation) !== message.generation) return;
     this.#partners.hear(from);
     this.observers.received(message);
     this.#gossiper.receive(message, this.nowMs(), this.#effects);
     this.tellChanges(message.from);
     if (this.#flushes.length > 0) this.#noteFlushed();
-    if (this.#goal.reach(this.state, lifeName({ id: from, life }))) this.#surroundings.agreed?.();
+    if (this.#goal.reach(this.state, generationName({ id: from, generation })))
+      this.#environment.agreed?.();
   }
 
   /**
@@ -230,7 +231,7 @@ export class MeshCore {
   flush(done: () => void): void {
     if (this.#isKept) {
       this.#push();
-      this.#surroundings.durable(done, () => this.#replica.rewriteJournal());
+      this.#environment.durable(done, () => this.#replica.rewriteJournal());
       return;
     }
     this.#flushes.push({ number: this.state.versions.lastOf(this.state.node), done });
@@ -250,14 +251,14 @@ export class MeshCore {
       this.#changedKeys.length === 1 ? this.#changedKeys : [...new Set(this.#changedKeys)];
     this.#changedKeys = [];
     this.observers.changed(keys, from);
-    this.#surroundings.keysChanged?.(keys);
+    this.#environment.keysChanged?.(keys);
   }
 
   /** Whether the member of this life is there now, for all that is known. */
-  lives(name: string): boolean {
+  generations(name: string): boolean {
     if (name === this.state.node) return true;
     const member = this.membership.memberOf(nodeOf(name));
-    return member !== undefined && isLiving(member) && lifeName(member) === name;
+    return member !== undefined && isLiving(member) && generationName(member) === name;
   }
 
   /** Nothing is sent or taken in any more. */
@@ -284,8 +285,9 @@ export class MeshCore {
     this.observers.memberChanged(kind, member);
     // Whoever came later has everything to learn.
     const isFirst = kind === "joined" && this.membership.size === 2;
-    if (isFirst && member.life < this.membership.self.life) this.#later(0, () => this.#exchange());
-    this.#surroundings.changed?.(kind, member);
+    if (isFirst && member.generation < this.membership.self.generation)
+      this.#later(0, () => this.#exchange());
+    this.#environment.changed?.(kind, member);
   }
 
   get #gossiper(): Robot<undefined, Uint8Array> {
@@ -294,7 +296,7 @@ export class MeshCore {
   }
 
   #changed(): void {
-    this.#changedMs = this.#surroundings.nowMs();
+    this.#changedMs = this.#environment.nowMs();
   }
 
   #pushSoon(): void {
@@ -320,7 +322,7 @@ export class MeshCore {
   #exchange(): void {
     const peers = this.membership.size - 1;
     this.#replica.converseNext(
-      randomBelow(this.#surroundings.random, Math.min(this.#options.fanout, peers)),
+      randomBelow(this.#environment.random, Math.min(this.#options.fanout, peers)),
     );
     this.#tick();
   }
@@ -331,22 +333,22 @@ export class MeshCore {
     if (this.#earlier.forget()) this.#changed();
     this.#collect();
     this.#earlier.inherit();
-    const isSettled = this.#surroundings.nowMs() - this.#changedMs > SETTLE_MS;
+    const isSettled = this.#environment.nowMs() - this.#changedMs > SETTLE_MS;
     const periodMs = isSettled ? IDLE_SYNC_MS : this.#options.syncIntervalMs;
-    this.#syncAgain(periodMs * (0.5 + this.#surroundings.random()));
+    this.#syncAgain(periodMs * (0.5 + this.#environment.random()));
   }
 
   /** Whether a later life is known: then this one ends. */
   #isOutlived(): boolean {
     const { later } = this.#earlier;
-    if (later !== undefined) this.#surroundings.outlived(later);
+    if (later !== undefined) this.#environment.outlived(later);
     return later !== undefined;
   }
 
   #syncAgain(delayMs: number): void {
-    const beganMs = this.#surroundings.nowMs();
+    const beganMs = this.#environment.nowMs();
     this.#later(Math.min(delayMs, this.#options.syncIntervalMs), () => {
-      const restMs = delayMs - (this.#surroundings.nowMs() - beganMs);
+      const restMs = delayMs - (this.#environment.nowMs() - beganMs);
       // A change ends a long pause.
       if (restMs < 1 || this.#changedMs > beganMs) this.#sync();
       else this.#syncAgain(restMs);
@@ -360,7 +362,7 @@ export class MeshCore {
       this.membership.members
         .filter(({ status }) => status !== "left")
         .map((member) => {
-          const name = lifeName(member);
+          const name = generationName(member);
           return [name, this.state.seenBy.get(name) ?? new Map<string, number>()];
         }),
     );
@@ -369,7 +371,7 @@ export class MeshCore {
   }
 
   #tick(): void {
-    this.#gossiper.tick(this.nowMs(), this.#surroundings.random, this.#effects);
+    this.#gossiper.tick(this.nowMs(), this.#environment.random, this.#effects);
   }
 
   #heard(member: Member, bytes: Uint8Array): void {
@@ -377,9 +379,9 @@ export class MeshCore {
     if (note === undefined) return;
     this.#partners.hear(member.id);
     this.#clock.hear(member.id, note.time);
-    if (note.attachment) this.#surroundings.attached?.(member.id, note.attachment);
+    if (note.attachment) this.#environment.attached?.(member.id, note.attachment);
     const isEqual = equalDigests(note.digest, this.#replica.digest);
-    if (isEqual) this.#surroundings.agreed?.();
+    if (isEqual) this.#environment.agreed?.();
     if (!isEqual) this.#changed();
     else if (note.roster === this.membership.roster) this.#earlier.noteEqual(member);
     // One of both asks.
@@ -390,11 +392,11 @@ export class MeshCore {
     const bytes = new Uint8Array(1 + body.length);
     bytes[0] = kind;
     bytes.set(body, 1);
-    this.#surroundings.send(to, bytes, once);
+    this.#environment.send(to, bytes, once);
   }
 
   #later(delayMs: number, action: () => void): void {
-    this.#surroundings.after(delayMs, () => {
+    this.#environment.after(delayMs, () => {
       if (!this.#isOver) action();
     });
   }

@@ -68,9 +68,9 @@ export class MeshObserver implements AsyncDisposable {
 
   /** @throws As {@linkcode Mesh.open}. */
   static async open(options: MeshObserverOptions): Promise<MeshObserver> {
-    const life = randomBytes(4).toString("hex");
-    const { id = `observer-${life}`, peers, event } = options;
-    const transport = options.transport ?? (await openUdp({ ...options, id }, life));
+    const generation = randomBytes(4).toString("hex");
+    const { id = `observer-${generation}`, peers, event } = options;
+    const transport = options.transport ?? (await openUdp({ ...options, id }, generation));
     const observer = new MeshObserver(transport, event);
     transport.onPeer?.((peer) => observer.#ask(peer.id));
     await transport.start({
@@ -119,11 +119,11 @@ export class MeshObserver implements AsyncDisposable {
   }
 
   #learn(member: Member): void {
-    const { id, address, life } = member;
+    const { id, address, generation } = member;
     const known = this.#members.get(id);
     if (known !== undefined && compareMembers(member, known) <= 0) return;
     this.#members.set(id, member);
-    if (known?.life === life) return;
+    if (known?.generation === generation) return;
     tryAdvertisedAddress(address, (at) => this.#transport.learn?.(id as RobotId, at));
     this.#ask(id);
   }

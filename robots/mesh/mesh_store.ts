@@ -76,7 +76,7 @@ export class MeshStore {
   get(key: string): Value | undefined {
     const value = this.#core.state.get(key);
     if (value === undefined) return undefined;
-    const isShown = !isEphemeral(value) || this.#core.lives(this.writerOf(key));
+    const isShown = !isEphemeral(value) || this.#core.generations(this.writerOf(key));
     return isShown ? decodeValue(value) : undefined;
   }
 

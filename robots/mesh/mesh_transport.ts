@@ -21,13 +21,13 @@ export interface MeshPeerInfo {
   readonly id: RobotId;
   readonly address: string;
   /** The name of its present life, where the transport knows it. */
-  readonly life?: string;
+  readonly generation?: string;
 }
 
 /** A medium for a mesh. Where names are enough to find a member only the transport's own contract is needed. */
 export interface MeshTransport extends Transport {
   /** The name of this life, greater than those of earlier ones: it shows which of two nodes with one name came later. */
-  readonly life?: string;
+  readonly generation?: string;
   /** Where others find this node. */
   readonly address?: string;
   /** If it encrypts. */
@@ -89,16 +89,16 @@ export function tryAdvertisedAddress(address: string, use: (address: string) => 
 }
 
 /** @throws RangeError for a name that no node can have; Error when the address cannot be used. */
-export function openUdp(options: UdpOptions, life: string): Promise<MeshTransport> {
+export function openUdp(options: UdpOptions, generation: string): Promise<MeshTransport> {
   const { id, bind = 0, keys = [], insecure = false, retry = {}, faults } = options;
   return openUdpTransport({
     ...placeOf(bind),
     self: robotId(id),
-    life,
+    generation,
     keys,
     insecure,
     retry,
-    ...(faults !== undefined && { through: under(faults, life) }),
+    ...(faults !== undefined && { through: under(faults, generation) }),
   });
 }
 

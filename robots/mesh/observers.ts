@@ -29,7 +29,7 @@ const LABEL_LENGTH_MAX = 64;
 
 /** What a member shows of itself. */
 export interface Observed {
-  readonly self: Pick<Origin, "boot"> & { readonly id: RobotId };
+  readonly self: Pick<Origin, "generation"> & { readonly id: RobotId };
   /** The time of the mesh. */
   readonly nowMs: () => number;
   readonly after: (delayMs: number, action: () => void) => void;
@@ -53,7 +53,7 @@ export class Observers {
 
   constructor(observed: Observed) {
     this.#observed = observed;
-    this.#events = new EventBuffer(observed.self.id, observed.self.boot, "");
+    this.#events = new EventBuffer(observed.self.id, observed.self.generation, "");
     this.#beganMs = observed.nowMs();
   }
 

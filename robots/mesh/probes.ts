@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Surroundings } from "../engine/surroundings.ts";
+import type { Environment } from "../engine/surroundings.ts";
 
 /** How much longer than usual a member waits at most, in usual times. */
 const HEALTH_MAX = 8;
@@ -48,21 +48,21 @@ interface Probe {
 
 export class Probes {
   readonly health = new LocalHealth();
-  readonly #surroundings: Surroundings;
+  readonly #environment: Environment;
   readonly #options: ProbesOptions;
   readonly #effects: ProbeEffects;
   readonly #waiting = new Map<number, Probe>();
   #last = 0;
 
-  constructor(surroundings: Surroundings, options: ProbesOptions, effects: ProbeEffects) {
-    this.#surroundings = surroundings;
+  constructor(environment: Environment, options: ProbesOptions, effects: ProbeEffects) {
+    this.#environment = environment;
     this.#options = options;
     this.#effects = effects;
   }
 
   /** Probes a member; it has failed if no answer comes within the period. */
   begin(id: string): void {
-    const { after } = this.#surroundings;
+    const { after } = this.#environment;
     const { health } = this;
     const number = this.#open(() => health.improve());
     this.#effects.ping(id, number);
@@ -89,7 +89,7 @@ export class Probes {
     const number = this.#open(() => done(true));
     this.#effects.ping(id, number);
     // Before the one that asked gives up.
-    this.#surroundings.after(this.#options.probeTimeoutMs * 0.8, () => {
+    this.#environment.after(this.#options.probeTimeoutMs * 0.8, () => {
       if (this.#waiting.delete(number)) done(false);
     });
   }

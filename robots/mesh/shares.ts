@@ -29,7 +29,7 @@ export interface Joining<S extends Json> {
   /** A share of `writer` that includes all of these. */
   join(shares: Shares<S>, writer: string): S;
   /** Whether a share includes that of `life`. */
-  includes(joined: S, life: string, share: S): boolean;
+  includes(joined: S, generation: string, share: S): boolean;
 }
 
 /** How values of one kind are made of shares. */
@@ -46,9 +46,9 @@ export const COUNTS: Sharing<number, Count> = {
   total: sumOf,
   join: (shares, writer) => [
     sumOf(shares),
-    ...[...shares.keys()].filter((life) => life !== writer),
+    ...[...shares.keys()].filter((generation) => generation !== writer),
   ],
-  includes: (joined, life) => includedIn(joined).includes(life),
+  includes: (joined, generation) => includedIn(joined).includes(generation),
 };
 
 export function mergedBy<V extends Json>(merge: Merge<V>): Sharing<V> {
@@ -60,7 +60,7 @@ export function mergedBy<V extends Json>(merge: Merge<V>): Sharing<V> {
       share === undefined ? copyOf(value) : merge(copyOf(share), copyOf(value)),
     total,
     join: total,
-    includes: (joined, _life, share) =>
+    includes: (joined, _generation, share) =>
       stringifyJson(merge(copyOf(joined), copyOf(share))) === stringifyJson(joined),
   };
 }
@@ -93,8 +93,8 @@ export function added(value: Count, by: number): Count {
 export function sumOf(shares: Shares<Count>): number {
   const included = new Set([...shares.values()].flatMap(includedIn));
   let sum = 0;
-  for (const [life, value] of shares) {
-    if (!included.has(life)) sum += typeof value === "number" ? value : value[0];
+  for (const [generation, value] of shares) {
+    if (!included.has(generation)) sum += typeof value === "number" ? value : value[0];
   }
   return sum;
 }
@@ -119,7 +119,7 @@ export function takeOver<V extends Json>(
     const shares = new Map(
       all
         .map(([key, value]) => [key.slice(place.length), value] as const)
-        .filter(([life]) => nodeOf(life) === nodeOf(writer)),
+        .filter(([generation]) => nodeOf(generation) === nodeOf(writer)),
     );
     // A single one may stay as it is.
     if (shares.size < 2) continue;
@@ -127,8 +127,8 @@ export function takeOver<V extends Json>(
     if (!isKnown) writes.set(place + writer, sharing.join(shares, writer));
     else if (own !== undefined) {
       shares.delete(writer);
-      for (const [life, share] of shares)
-        if (sharing.includes(own, life, share)) writes.set(place + life, undefined);
+      for (const [generation, share] of shares)
+        if (sharing.includes(own, generation, share)) writes.set(place + generation, undefined);
     }
   }
   return writes;

@@ -5,7 +5,7 @@
  *
  * @module
  */
-import type { Cancel, Surroundings } from "../engine/surroundings.ts";
+import type { Cancel, Environment } from "../engine/surroundings.ts";
 
 /** Independent suspicions after which the time is at its shortest. */
 const CONFIRMATIONS = 3;
@@ -22,7 +22,7 @@ interface Suspicion {
 }
 
 export class Suspicions {
-  readonly #surroundings: Surroundings;
+  readonly #environment: Environment;
   readonly #leastMs: () => number;
   readonly #trusted: () => number;
   readonly #expired: (id: string) => void;
@@ -36,12 +36,12 @@ export class Suspicions {
    * @param expired Called when a member has not refuted it in time.
    */
   constructor(
-    surroundings: Surroundings,
+    environment: Environment,
     leastMs: () => number,
     trusted: () => number,
     expired: (id: string) => void,
   ) {
-    this.#surroundings = surroundings;
+    this.#environment = environment;
     this.#leastMs = leastMs;
     this.#trusted = trusted;
     this.#expired = expired;
@@ -60,7 +60,7 @@ export class Suspicions {
       return false;
     const suspicion = known ?? {
       id,
-      sinceMs: this.#surroundings.nowMs(),
+      sinceMs: this.#environment.nowMs(),
       accusers: new Set(),
       endMs: 0,
       cancel: () => {},
@@ -76,7 +76,7 @@ export class Suspicions {
   }
 
   #await(suspicion: Suspicion): void {
-    const { nowMs, after } = this.#surroundings;
+    const { nowMs, after } = this.#environment;
     suspicion.cancel();
     suspicion.endMs = suspicion.sinceMs + this.#timeMs(suspicion.accusers.size - 1);
     suspicion.cancel = after(Math.max(0, suspicion.endMs - nowMs()), () => {

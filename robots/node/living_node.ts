@@ -6,7 +6,7 @@
  */
 import { MemoryDisk } from "../storage/disk.ts";
 import { isNumber, stringifyJson } from "../engine/json.ts";
-import type { Surroundings } from "../engine/surroundings.ts";
+import type { Environment } from "../engine/surroundings.ts";
 import { keyValue, timestamp } from "./key_value.ts";
 import type { Body, ErrorName, Fields, Message } from "./message.ts";
 import { isRpcError, RpcError } from "./message.ts";
@@ -37,7 +37,7 @@ const EARLY_MESSAGES_MAX = 10_000;
 const STRANGE_TYPES_MAX = 100;
 
 /** What a node needs of the world. */
-export interface NodeSurroundings extends Surroundings {
+export interface NodeEnvironment extends Environment {
   readonly args: readonly string[];
   /** What outlives it. @default memory of its own, which does not */
   readonly disk?: Disk;
@@ -67,7 +67,7 @@ const NOBODY: Self = { id: "", ids: [], peers: [] };
 export class LivingNode implements Node {
   readonly disk: Disk;
   readonly #program: NodeProgram;
-  readonly #world: NodeSurroundings;
+  readonly #world: NodeEnvironment;
   readonly #requests: Requests;
   readonly #handlers = new Map<string, Handler<never>>();
   readonly #underWay = new Set<Promise<void>>();
@@ -77,11 +77,11 @@ export class LivingNode implements Node {
   #early: Message[] | undefined = [];
   #isOver = false;
 
-  constructor(program: NodeProgram, surroundings: NodeSurroundings) {
+  constructor(program: NodeProgram, environment: NodeEnvironment) {
     this.#program = program;
-    this.#world = surroundings;
-    this.disk = surroundings.disk ?? new MemoryDisk();
-    this.#requests = new Requests(surroundings.random(), (ms, action) => this.after(ms, action));
+    this.#world = environment;
+    this.disk = environment.disk ?? new MemoryDisk();
+    this.#requests = new Requests(environment.random(), (ms, action) => this.after(ms, action));
   }
 
   get id(): string {

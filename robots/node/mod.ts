@@ -48,7 +48,7 @@
  * @module
  */
 export { type Json, type JsonNumber, parseJson, stringifyJson } from "../engine/json.ts";
-export { LivingNode, type NodeSurroundings } from "./living_node.ts";
+export { LivingNode, type NodeEnvironment } from "./living_node.ts";
 export {
   type Body,
   ERROR_CODES,

@@ -74,8 +74,8 @@ export async function runOnStdio(
     relieved: () => stdin.resume(),
     failed: (error) => (DESERTED.includes(error.code) ? end() : breakUp(error)),
   });
-  const folder = process.env[DISK_VARIABLE];
-  const disk = folder ? new FileDisk(folder) : undefined;
+  const directory = process.env[DISK_VARIABLE];
+  const disk = directory ? new FileDisk(directory) : undefined;
   const node = new LivingNode(program, {
     args: options.args ?? [],
     ...(disk === undefined ? {} : { disk }),

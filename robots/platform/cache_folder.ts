@@ -10,7 +10,7 @@ import { join } from "node:path";
 export const RUNS_FROM_SOURCE: boolean = import.meta.filename.endsWith(".ts");
 
 /** `.cache` of a clone, or the user's: an installed package may not be writable. */
-export function cacheFolder(env: NodeJS.ProcessEnv = process.env): string {
+export function cacheDirectory(env: NodeJS.ProcessEnv = process.env): string {
   if (RUNS_FROM_SOURCE) return join(import.meta.dirname, "../../.cache");
   return join(env["XDG_CACHE_HOME"] || join(homedir(), ".cache"), "hearsay");
 }

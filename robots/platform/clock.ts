@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Cancel, Surroundings } from "../engine/surroundings.ts";
+import type { Cancel, Environment } from "../engine/surroundings.ts";
 
 /** Milliseconds that never go back, on the scale of the Unix epoch. */
 export function monotonicNowMs(): number {
@@ -21,4 +21,4 @@ export function after(delayMs: number, action: () => void): Cancel {
 }
 
 /** Time, chance and timers of this machine. */
-export const REAL_TIME: Surroundings = { nowMs: monotonicNowMs, random: Math.random, after };
+export const REAL_TIME: Environment = { nowMs: monotonicNowMs, random: Math.random, after };

@@ -17,6 +17,6 @@ export function isExecutable(path: string): boolean {
 
 /** The path of the first program called `name` on `env.PATH`, if there is one. */
 export function findOnPath(name: string, env: NodeJS.ProcessEnv): string | undefined {
-  const folders = (env["PATH"] ?? "").split(delimiter).filter((folder) => folder !== "");
-  return folders.map((folder) => join(folder, name)).find(isExecutable);
+  const directories = (env["PATH"] ?? "").split(delimiter).filter((directory) => directory !== "");
+  return directories.map((directory) => join(directory, name)).find(isExecutable);
 }

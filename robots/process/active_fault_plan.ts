@@ -19,7 +19,7 @@ export interface PlanInForce {
 export async function planInForce(
   version: string | undefined,
   plan: FaultPlan = NO_FAULTS,
-  { robot, boot, run, places, store, reports }: InstanceContext,
+  { robot, generation, run, places, store, reports }: InstanceContext,
 ): Promise<PlanInForce> {
   if (!plan.rules.some((rule) => isProcessRule(rule) || isStoreRule(rule))) {
     return { version, plan, faults: undefined };
@@ -31,7 +31,7 @@ export async function planInForce(
     version,
     seed: run.config.seed,
     robot,
-    boot,
+    generation,
     places,
     startedAtMs: run.startedAtMs,
     redis: store.redis,

@@ -17,7 +17,7 @@ const REPORTS_MAX = 5000;
 export interface InstanceContext {
   readonly store: RunStore;
   readonly robot: RobotId;
-  readonly boot: number;
+  readonly generation: number;
   readonly run: RunDescription;
   /** The places that were dealt; the robot may have joined without one. */
   readonly places: readonly RobotId[];
@@ -29,8 +29,13 @@ export class Reports extends EventBuffer {
   readonly #store: Pick<RunStore, "redis" | "keys">;
   #sending: Promise<void> = Promise.resolve();
 
-  constructor(store: Pick<RunStore, "redis" | "keys">, robot: RobotId, boot: number, host: string) {
-    super(robot, boot, host);
+  constructor(
+    store: Pick<RunStore, "redis" | "keys">,
+    robot: RobotId,
+    generation: number,
+    host: string,
+  ) {
+    super(robot, generation, host);
     this.#store = store;
   }
 

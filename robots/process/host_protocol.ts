@@ -14,7 +14,7 @@ export interface ChildSettings {
   readonly redisUrl: string;
   readonly run: RunName;
   readonly robot: RobotId;
-  readonly boot: number;
+  readonly generation: number;
   /** It was dealt a share: if Redis has lost it, the robot waits until it is restored. */
   readonly hasShare: boolean;
   readonly host: string;

@@ -8,7 +8,7 @@
 import type { Redis } from "ioredis";
 import type { RobotId } from "../engine/ids.ts";
 import { FaultyClocks } from "../faults/faulty_clocks.ts";
-import { LifeFaults } from "../faults/life_faults.ts";
+import { LifecycleFaults } from "../faults/life_faults.ts";
 import type { FaultPlan } from "../faults/plan.ts";
 import { StoreFaults } from "../faults/store_faults.ts";
 import { TickFaults } from "../faults/tick_faults.ts";
@@ -19,7 +19,7 @@ import type { RunKeys } from "../redis/keys.ts";
 import type { PublishingFaults } from "./publish_result.ts";
 
 /** Numbers of ticks and tries of one life: no life comes to so many. */
-const NUMBERS_IN_A_LIFE = 1 << 20;
+const NUMBERS_IN_A_GENERATION = 1 << 20;
 
 /** Ticks that may be late at once: jitter is ten minutes at most, and more would only pile up. */
 const LATE_TICKS_MAX = 1000;
@@ -31,7 +31,7 @@ export interface RobotFaultsOptions {
   /** The run's, not this instance's: all robots draw the same. */
   readonly seed: string;
   readonly robot: RobotId;
-  readonly boot: number;
+  readonly generation: number;
   readonly places: readonly RobotId[];
   /** As `RunDescription` has it. */
   readonly startedAtMs: number;
@@ -49,22 +49,22 @@ export class RobotFaults implements PublishingFaults {
   readonly #self: number;
   readonly #clocks: FaultyClocks;
   readonly #ticks: TickFaults;
-  readonly #lives: LifeFaults;
+  readonly #generations: LifecycleFaults;
   readonly #store: StoreFaults;
   readonly #lateTicks = new Set<NodeJS.Timeout>();
   #number: number;
 
   constructor(options: RobotFaultsOptions) {
-    const { plan, seed, places, robot, boot, fired } = options;
+    const { plan, seed, places, robot, generation, fired } = options;
     this.#options = options;
     this.#robots = places.includes(robot) ? places : [...places, robot];
     this.#self = this.#robots.indexOf(robot);
     const note = (rule: number, count = 1): void => fired(rule, count);
     this.#clocks = new FaultyClocks(plan, seed, this.#robots, note);
     this.#ticks = new TickFaults(plan, seed, this.#robots, note);
-    this.#lives = new LifeFaults(plan, seed, this.#robots, note);
+    this.#generations = new LifecycleFaults(plan, seed, this.#robots, note);
     this.#store = new StoreFaults(plan, seed, this.#robots, note);
-    this.#number = boot * NUMBERS_IN_A_LIFE;
+    this.#number = generation * NUMBERS_IN_A_GENERATION;
   }
 
   /** What the robot's own clock shows, milliseconds since the Unix epoch; it may go back. */
@@ -77,12 +77,12 @@ export class RobotFaults implements PublishingFaults {
 
   /** How much later than the others the robot begins its first life, milliseconds. Notes it. */
   lateStartMs(): number {
-    return this.#lives.lateStartMs(this.#self);
+    return this.#generations.lateStartMs(this.#self);
   }
 
   /** How long the robot takes for what has come now, milliseconds. Notes it. */
   slowMs(): number {
-    return this.#lives.idle ? 0 : this.#lives.slowMs(this.#self, this.#sinceStartMs());
+    return this.#generations.idle ? 0 : this.#generations.slowMs(this.#self, this.#sinceStartMs());
   }
 
   /** Handles a tick: calls `perform` as often and as late as the plan requires. */
@@ -114,7 +114,9 @@ export class RobotFaults implements PublishingFaults {
       this.#sinceStartMs(),
     );
     const outcome = await ask();
-    await this.#perhapsDie((lives) => lives.diesAtClaim(this.#self, this.#sinceStartMs()));
+    await this.#perhapsDie((generations) =>
+      generations.diesAtClaim(this.#self, this.#sinceStartMs()),
+    );
     if (delayMs > 0) await sleep(delayMs);
     if (replyLost) throw new Error("the answer to the claim got lost, as the fault plan says");
     return outcome;
@@ -127,7 +129,9 @@ export class RobotFaults implements PublishingFaults {
   }
 
   halfWritten(): Promise<void> {
-    return this.#perhapsDie((lives) => lives.diesAtWrite(this.#self, this.#sinceStartMs()));
+    return this.#perhapsDie((generations) =>
+      generations.diesAtWrite(this.#self, this.#sinceStartMs()),
+    );
   }
 
   /**
@@ -136,7 +140,7 @@ export class RobotFaults implements PublishingFaults {
    *
    * @throws Error when Redis does not answer: then the process continues.
    */
-  async #perhapsDie(asks: (lives: LifeFaults) => boolean): Promise<void> {
+  async #perhapsDie(asks: (generations: LifecycleFaults) => boolean): Promise<void> {
     const { plan, seed, redis, keys, fired, report } = this.#options;
     const deadly = plan.rules.flatMap(({ kind }, rule) =>
       kind === "crash-at-claim" || kind === "crash-at-write" ? [rule] : [],
@@ -149,7 +153,8 @@ export class RobotFaults implements PublishingFaults {
     const note = (rule: number): void => {
       due = rule;
     };
-    if (!asks(new LifeFaults(plan, seed, this.#robots, note, before)) || due === undefined) return;
+    if (!asks(new LifecycleFaults(plan, seed, this.#robots, note, before)) || due === undefined)
+      return;
     // Another robot may die of the same rule now: only the first to count it does.
     if ((await redis.hincrby(keys.faults, this.#deaths(due), 1)) !== before[due]! + 1) return;
     fired(due, 1);

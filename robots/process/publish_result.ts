@@ -7,7 +7,7 @@
  */
 import { join } from "node:path";
 import { sleep } from "../platform/deadline.ts";
-import { resultFolder } from "../redis/result_folder.ts";
+import { resultDirectory } from "../redis/result_folder.ts";
 import { type Claim, type ClaimOutcome, PublishingSteps } from "../secret/winner_protocol.ts";
 import { claimWinner } from "../redis/winner_key.ts";
 import type { InstanceContext } from "./event_reporter.ts";
@@ -81,9 +81,9 @@ export class ResultPublisher {
   }
 
   async #win(): Promise<void> {
-    const { robot, boot, run, read, wrong, reports, logger } = this.#options;
+    const { robot, generation, run, read, wrong, reports, logger } = this.#options;
     const secret = read();
-    const claim: Claim = { claimant: robot, boot, digest: sha256(secret) };
+    const claim: Claim = { claimant: robot, generation, digest: sha256(secret) };
     if (claim.digest !== run.config.secret.sha256) {
       // Some words were forged, and this robot could not know.
       wrong(`the whole has sha256 ${claim.digest} instead of ${run.config.secret.sha256}`);
@@ -112,7 +112,7 @@ export class ResultPublisher {
   /** Writes the file, unless the claim was lost meanwhile; returns whether it did. */
   async #write(secret: Uint8Array, digest: string): Promise<boolean> {
     const { store, run, robot, dir, out, failed, reports, logger } = this.#options;
-    const own = join(resultFolder(dir, store.run, run.config.folder), "secret.txt");
+    const own = join(resultDirectory(dir, store.run, run.config.directory), "secret.txt");
     const path = out ?? own;
     for (const file of new Set([own, path])) {
       const written = await this.#insist(`write ${file}`, () => {

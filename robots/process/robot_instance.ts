@@ -53,7 +53,7 @@ export interface RobotInstanceOptions {
   /** Its client for commands belongs to this robot alone. */
   readonly store: RunStore;
   readonly robot: RobotId;
-  readonly boot: number;
+  readonly generation: number;
   /** Whether it must not begin without the share it was dealt. @default false */
   readonly hasShare?: boolean;
   readonly host: string;
@@ -94,7 +94,7 @@ export class RobotInstance {
     share: Uint8Array | undefined,
     inForce: PlanInForce,
   ) {
-    const { store, robot: id, boot, run, reports, places } = context;
+    const { store, robot: id, generation, run, reports, places } = context;
     const { config } = run;
     this.#options = options;
     this.#share = share;
@@ -110,11 +110,11 @@ export class RobotInstance {
     const codec = secretCodec(config.secret.wordCount);
     const replica = new SecretReplica(id, config.secret.wordCount);
     const { exchange, fanout, quietMs } = config;
-    this.#robot = new Robot({ id, boot, replica, exchange, fanout, quietMs, nowMs: now() });
+    this.#robot = new Robot({ id, generation, replica, exchange, fanout, quietMs, nowMs: now() });
     if (share !== undefined) {
       const words = codec.decodeUpdate(share);
       if (words === undefined) throw new Error(`the share of ${id} in Redis does not decode`);
-      replica.merge(words, { from: id, boot, seq: 0 });
+      replica.merge(words, { from: id, generation, seq: 0 });
     }
     const inner = new RedisStreamsTransport({
       self: id,
@@ -126,7 +126,7 @@ export class RobotInstance {
     this.#transport = new FaultyTransport({
       inner,
       plan: inForce.plan,
-      seed: `${config.seed}:${boot}`,
+      seed: `${config.seed}:${generation}`,
       sharedSeed: config.seed,
       robots: places,
       startedAtMs: run.startedAtMs,
@@ -146,7 +146,7 @@ export class RobotInstance {
       codec,
       transport: throughInputs(this.#transport, this.#inputs),
       now,
-      random: seededRandom(`${config.seed}:${id}:${boot}`),
+      random: seededRandom(`${config.seed}:${id}:${generation}`),
       events: reports,
       quarantine: (evidence, reason, source) => void this.#evidence.keep(evidence, reason, source),
       done: () => this.#victory.begin(),
@@ -161,7 +161,7 @@ export class RobotInstance {
    * @throws Error when there is no such run or its data cannot be read.
    */
   static async load(options: RobotInstanceOptions): Promise<RobotInstance> {
-    const { store, robot, boot, host, logger } = options;
+    const { store, robot, generation, host, logger } = options;
     const [run, share, faults] = await Promise.all([
       store.describeOpen(),
       store.share(robot),
@@ -172,8 +172,8 @@ export class RobotInstance {
       throw new Error(`the share of ${robot} is not in Redis`);
     }
     const places = placeNames(run.config.robots);
-    const reports = new Reports(store, robot, boot, host);
-    const context = { store, robot, boot, run, places, reports, logger };
+    const reports = new Reports(store, robot, generation, host);
+    const context = { store, robot, generation, run, places, reports, logger };
     const inForce = await planInForce(faults.version, faults.plan, context);
     return new RobotInstance(options, context, share, inForce);
   }
@@ -236,7 +236,7 @@ export class RobotInstance {
 
   /** A fault may delay the first start, until the plan changes or the run ends. */
   async #waitToBegin(): Promise<void> {
-    const lateMs = (this.#options.boot === 1 && this.#inForce.faults?.lateStartMs()) || 0;
+    const lateMs = (this.#options.generation === 1 && this.#inForce.faults?.lateStartMs()) || 0;
     if (lateMs === 0) return;
     // At once, because it may be killed while it waits.
     void this.#context.reports.send().catch(() => {});
@@ -256,15 +256,19 @@ export class RobotInstance {
     if (this.#pulsing) return;
     this.#pulsing = true;
     try {
-      const { store, robot, boot } = this.#options;
-      const [pulse, lastBoot] = await Promise.all([store.pulse(), store.lastBoot(robot)]);
+      const { store, robot, generation } = this.#options;
+      const [pulse, lastGeneration] = await Promise.all([
+        store.pulse(),
+        store.lastGeneration(robot),
+      ]);
       const { state, epoch, faultsVersion, robots } = pulse;
       this.#lastContactMs = monotonicNowMs();
       this.#robot.setPeers(new Roster(robots));
       this.#transport.setRobots(robotsInOrder(this.#context.places, robots));
       if (hasEnded(state)) this.stop();
       // Who keeps its lease was paused for too long, and cannot end it.
-      else if (lastBoot > boot) this.#end.resolve({ kind: "ousted", by: "another process" });
+      else if (lastGeneration > generation)
+        this.#end.resolve({ kind: "ousted", by: "another process" });
       else if (store.hasLostData(epoch)) await this.#restoreAfterDataLoss();
       if (faultsVersion !== undefined && faultsVersion !== this.#inForce.version) {
         await this.#takePlan();
@@ -295,12 +299,12 @@ export class RobotInstance {
   }
 
   async #restoreAfterDataLoss(): Promise<void> {
-    const { store, robot, boot, host } = this.#options;
+    const { store, robot, generation, host } = this.#options;
     await this.#fetchShare();
     const shares = new Map(this.#share === undefined ? [] : [[robot, this.#share] as const]);
     await store.restore({ ...this.#context.run, state: "running" }, shares, async () => {
-      const entry = { host, pid: process.pid, boot, state: "running" } as const;
-      if (await store.addRobot(robot, entry)) await store.nextBoot(robot, boot - 1);
+      const entry = { host, pid: process.pid, generation, state: "running" } as const;
+      if (await store.addRobot(robot, entry)) await store.nextGeneration(robot, generation - 1);
       await store.restoreFaults(this.#inForce.version, this.#inForce.plan);
       await this.#victory.reassert();
     });
@@ -309,12 +313,12 @@ export class RobotInstance {
   /** If it started without its share because Redis had lost it, it may be there again. */
   async #fetchShare(): Promise<void> {
     if (this.#share !== undefined) return;
-    const { store, robot, boot } = this.#options;
+    const { store, robot, generation } = this.#options;
     const share = await store.share(robot);
     const words =
       share && secretCodec(this.#context.run.config.secret.wordCount).decodeUpdate(share);
     if (words === undefined) return;
-    this.#robot.replica.merge(words, { from: robot, boot, seq: 0 }, monotonicNowMs());
+    this.#robot.replica.merge(words, { from: robot, generation, seq: 0 }, monotonicNowMs());
     this.#share = share;
   }
 

@@ -48,7 +48,7 @@
  */
 import type { ByteReader } from "../crdt/bytes.ts";
 import type { Versions } from "../crdt/entries.ts";
-import { isEndedLives } from "../crdt/lives.ts";
+import { isEndedGenerations } from "../crdt/lives.ts";
 import {
   exceedsVersions,
   mergeVersions,
@@ -181,7 +181,7 @@ class DeltaSession implements SyncSession {
   /** Asks a peer that has seen more of the origins in `lacking`. */
   #questionBack(held: DottedVersionVector, lacking: readonly string[]): Uint8Array {
     // What it holds of lives that have ended has no names here.
-    if (lacking.some(isEndedLives)) return this.#question(ASK, "");
+    if (lacking.some(isEndedGenerations)) return this.#question(ASK, "");
     const writer = message(CODE, ASK);
     writeNamed(writer, held, lacking, this.#limits.messageBytesMax - HEADER_BYTES);
     this.#askedAfter = "";

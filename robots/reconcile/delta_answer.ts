@@ -13,7 +13,7 @@
  */
 import { numberBytes } from "../crdt/bytes.ts";
 import type { Entries, VersionRun, Versions } from "../crdt/entries.ts";
-import { isEndedLives } from "../crdt/lives.ts";
+import { isEndedGenerations } from "../crdt/lives.ts";
 import { type VersionVector, versionOf } from "../crdt/version_vector.ts";
 import type { DeltaQuestion, DottedVersionVector } from "./delta_question.ts";
 import { type DeltaPart, isShort, PartPacker, textBytes } from "./delta_part.ts";
@@ -41,7 +41,9 @@ export function lackedBy(question: DeltaQuestion, versions: Versions): string[] 
   }
   // Lives that have ended here are named only by what is held of them. They come after the origin that stands
   // for them, perhaps on a later page.
-  if ([...lacked].some((origin) => isEndedLives(origin) && (covers(origin) || after !== ""))) {
+  if (
+    [...lacked].some((origin) => isEndedGenerations(origin) && (covers(origin) || after !== ""))
+  ) {
     for (const { origin, version } of versions.newer(vector)) {
       if (!within(beyond.get(origin), version, version)) lacked.add(origin);
     }
@@ -96,7 +98,7 @@ function floorOf({ vector }: DeltaQuestion, versions: Versions, lacked: readonly
   for (const origin of versions.seen().keys()) floor.set(origin, Number.MAX_SAFE_INTEGER);
   for (const { origin } of versions.beyond()) floor.set(origin, Number.MAX_SAFE_INTEGER);
   for (const origin of lacked) {
-    if (!isEndedLives(origin)) floor.set(origin, versionOf(vector, origin));
+    if (!isEndedGenerations(origin)) floor.set(origin, versionOf(vector, origin));
   }
   return floor;
 }

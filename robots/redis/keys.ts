@@ -25,17 +25,17 @@ export interface RunKeys {
   readonly prefix: string;
   /** Hash: `config` (JSON), `state`, `startedAtMs`, `id`, and how it ended. */
   readonly run: string;
-  /** Hash: robot -> JSON of host, pid, boot, state. */
+  /** Hash: robot -> JSON of host, pid, generation, state. */
   readonly roster: string;
   /** Hash: host -> JSON of its capacity and its heartbeat counter. */
   readonly hosts: string;
   /** Hash: robot -> its initial share (secret.proto: Update), from which it restarts. */
   readonly shares: string;
   /** Hash: robot -> how often it has been started. */
-  readonly boots: string;
+  readonly generations: string;
   /** Hash: the fault plan in force: `version`, `plan` (JSON). */
   readonly faults: string;
-  /** String, SET NX: JSON of claimant, boot, digest. */
+  /** String, SET NX: JSON of claimant, generation, digest. */
   readonly winner: string;
   /** Stream: what robots and hosts report (events.proto). */
   readonly events: string;
@@ -61,7 +61,7 @@ export function runKeys(run: RunName): RunKeys {
     roster: `${prefix}roster`,
     hosts: `${prefix}hosts`,
     shares: `${prefix}shares`,
-    boots: `${prefix}boots`,
+    generations: `${prefix}boots`,
     faults: `${prefix}faults`,
     winner: `${prefix}winner`,
     events: `${prefix}events`,

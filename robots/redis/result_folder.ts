@@ -14,6 +14,6 @@ const PLAIN_NAME = /^[A-Za-z0-9][\w.-]*$/;
  *
  * @param folder From Redis, so it must not lead outside of `dir`.
  */
-export function resultFolder(dir: string, run: RunName, folder: string = run): string {
-  return resolve(dir, PLAIN_NAME.test(folder) ? folder : run);
+export function resultDirectory(dir: string, run: RunName, directory: string = run): string {
+  return resolve(dir, PLAIN_NAME.test(directory) ? directory : run);
 }

@@ -24,7 +24,7 @@ export interface RunConfig {
   readonly fanout: number;
   readonly ticks: TickSource;
   /** Name of the folder for results, on each machine. @default the run's name */
-  readonly folder?: string | undefined;
+  readonly directory?: string | undefined;
   readonly secret: SecretManifest;
 }
 
@@ -46,7 +46,7 @@ export function hasEnded(state: RunState | undefined): boolean {
 export interface RosterEntry {
   readonly host: string;
   readonly pid: number;
-  readonly boot: number;
+  readonly generation: number;
   /** `failed`: its restart budget is spent. */
   readonly state: "running" | "restarting" | "stopped" | "failed";
 }

@@ -225,19 +225,19 @@ export class RunStore {
   }
 
   /**
-   * A boot number that was never used.
+   * A generation number that was never used.
    *
    * @param above The highest known one: after a data loss Redis counts from 1.
    */
-  async nextBoot(robot: RobotId, above: number): Promise<number> {
-    const boot = await this.redis.hincrby(this.keys.boots, robot, 1);
-    if (boot > above) return boot;
-    return this.redis.hincrby(this.keys.boots, robot, above + 1 - boot);
+  async nextGeneration(robot: RobotId, above: number): Promise<number> {
+    const generation = await this.redis.hincrby(this.keys.generations, robot, 1);
+    if (generation > above) return generation;
+    return this.redis.hincrby(this.keys.generations, robot, above + 1 - generation);
   }
 
-  /** The highest boot number given to a robot; 0 when Redis has lost it. */
-  async lastBoot(robot: RobotId): Promise<number> {
-    return Number(await this.redis.hget(this.keys.boots, robot));
+  /** The highest generation number given to a robot; 0 when Redis has lost it. */
+  async lastGeneration(robot: RobotId): Promise<number> {
+    return Number(await this.redis.hget(this.keys.generations, robot));
   }
 
   /** The fault plan in force; the plan is `undefined` when it is none that can be used. */

@@ -33,15 +33,17 @@ export async function readWinner(redis: Redis, keys: RunKeys): Promise<Claim | u
   const claim = claimOf(held);
   if (claim !== undefined) return claim;
   const got = JSON.stringify(held.slice(0, SHOWN_MAX));
-  throw new UserError(`${keys.winner} must hold JSON of claimant, boot and digest: got ${got}`);
+  throw new UserError(
+    `${keys.winner} must hold JSON of claimant, generation and digest: got ${got}`,
+  );
 }
 
 function claimOf(json: string): Claim | undefined {
   try {
-    const { claimant, boot, digest } = JSON.parse(json) as Partial<Claim>;
+    const { claimant, generation, digest } = JSON.parse(json) as Partial<Claim>;
     if (typeof claimant !== "string" || !isRobotId(claimant)) return undefined;
-    if (typeof boot !== "number" || typeof digest !== "string") return undefined;
-    return { claimant, boot, digest };
+    if (typeof generation !== "number" || typeof digest !== "string") return undefined;
+    return { claimant, generation, digest };
   } catch {
     return undefined;
   }

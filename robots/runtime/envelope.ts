@@ -22,10 +22,10 @@ export function encodeMessage<Summary, Update>(
   message: Message<Summary, Update>,
   codec: ReplicaCodec<Summary, Update>,
 ): Uint8Array {
-  const { from, boot, seq, lamport, wantsUpdate, offersUpdate, summary, update } = message;
+  const { from, generation, seq, lamport, wantsUpdate, offersUpdate, summary, update } = message;
   const writer = Envelope.encode({
     from,
-    boot,
+    generation,
     seq,
     lamport,
     wantsUpdate,
@@ -63,7 +63,7 @@ export function decodeMessage<Summary, Update>(
   } catch {
     return bad("not a protobuf envelope");
   }
-  const { from, boot, seq, lamport, wantsUpdate, offersUpdate } = envelope;
+  const { from, generation, seq, lamport, wantsUpdate, offersUpdate } = envelope;
   if (!isRobotId(from)) return bad("no valid sender");
   const summary = envelope.summary ? codec.decodeSummary(envelope.summary) : undefined;
   if (envelope.summary && summary === undefined) return bad("the summary does not decode");
@@ -71,7 +71,7 @@ export function decodeMessage<Summary, Update>(
   if (envelope.update && update === undefined) return bad("the update does not decode");
   const message: Message<Summary, Update> = {
     from,
-    boot,
+    generation,
     seq,
     lamport,
     wantsUpdate,

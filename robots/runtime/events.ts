@@ -137,15 +137,15 @@ export interface Occurrence {
 /** Gathers what one robot reports, so that frequent things cost one entry for many. */
 export class EventBuffer {
   readonly #robot: RobotId;
-  readonly #boot: number;
+  readonly #generation: number;
   readonly #host: string;
   readonly #counted = new Map<string, HearsayEvent>();
   #events: HearsayEvent[] = [];
   #seq = 0;
 
-  constructor(robot: RobotId, boot: number, host: string) {
+  constructor(robot: RobotId, generation: number, host: string) {
     this.#robot = robot;
-    this.#boot = boot;
+    this.#generation = generation;
     this.#host = host;
   }
 
@@ -158,7 +158,7 @@ export class EventBuffer {
       event = {
         kind,
         robot: this.#robot,
-        boot: this.#boot,
+        generation: this.#generation,
         host: this.#host,
         count: 0,
         seq: this.#seq,

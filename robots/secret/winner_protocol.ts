@@ -15,7 +15,7 @@ import type { RobotId } from "../engine/ids.ts";
 export interface Claim {
   readonly claimant: RobotId;
   /** The life in which it claimed. */
-  readonly boot: number;
+  readonly generation: number;
   /** SHA-256 of its result, hexadecimal. */
   readonly digest: string;
 }
@@ -37,7 +37,7 @@ export type ClaimOutcome =
  */
 export function refusedClaim(held: Claim | undefined, claim: Claim): ClaimOutcome {
   if (held?.claimant !== claim.claimant) return "lost";
-  return held.boot === claim.boot ? "won" : "resumed";
+  return held.generation === claim.generation ? "won" : "resumed";
 }
 
 /** What a done robot does next. */

@@ -18,7 +18,7 @@ import { join } from "node:path";
 import { UserError } from "../platform/user_error.ts";
 import { asTexts, checkName } from "./disk.ts";
 import type { Disk, DiskRecord } from "./disk_contract.ts";
-import { makeFolders } from "./make_folders.ts";
+import { makeDirectories } from "./make_folders.ts";
 import { bodyOf, fileOf, frameOf, RecordFile, trailerOf } from "./record_file.ts";
 
 /**
@@ -28,7 +28,7 @@ import { bodyOf, fileOf, frameOf, RecordFile, trailerOf } from "./record_file.ts
 export const DISK_VARIABLE = "HEARSAY_DISK";
 
 /** Readable only by its owner, because it is among the temporary files of all users. */
-const FOLDER_MODE = 0o700;
+const DIRECTORY_MODE = 0o700;
 
 /** A file to which frames are appended, and the end of the last one. */
 interface Opened {
@@ -37,12 +37,12 @@ interface Opened {
 }
 
 export class FileDisk implements Disk {
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #open = new Map<string, Opened>();
 
   /** @param folder It is made when something is written. */
-  constructor(folder: string) {
-    this.#folder = folder;
+  constructor(directory: string) {
+    this.#directory = directory;
   }
 
   append(name: string, ...records: readonly DiskRecord[]): void {
@@ -59,7 +59,7 @@ export class FileDisk implements Disk {
   /** A new file takes the place of the old one in one step. */
   write(name: string, records: Iterable<DiskRecord>): void {
     this.#change(name, (path) => {
-      makeFolders(this.#folder, FOLDER_MODE);
+      makeDirectories(this.#directory, DIRECTORY_MODE);
       this.#close(name);
       const fresh = `${path}.new`;
       const file = openSync(fresh, "w");
@@ -70,7 +70,7 @@ export class FileDisk implements Disk {
         closeSync(file);
       }
       renameSync(fresh, path);
-      this.#syncFolder();
+      this.#syncDirectory();
     });
   }
 
@@ -132,18 +132,18 @@ export class FileDisk implements Disk {
   }
 
   /** A name is lasting only when its folder is. Windows has no such call and needs none. */
-  #syncFolder(): void {
+  #syncDirectory(): void {
     if (process.platform === "win32") return;
-    const folder = openSync(this.#folder, "r");
+    const directory = openSync(this.#directory, "r");
     try {
-      fsyncSync(folder);
+      fsyncSync(directory);
     } finally {
-      closeSync(folder);
+      closeSync(directory);
     }
   }
 
   #pathOf(name: string): string {
-    return join(this.#folder, checkName(name));
+    return join(this.#directory, checkName(name));
   }
 }
 

@@ -8,9 +8,9 @@ import { join } from "node:path";
 import { UserError } from "../platform/user_error.ts";
 
 /** @throws UserError when the folder is in use, or the error of SQLite. */
-export function lockFolder(folder: string): Disposable {
+export function lockDirectory(directory: string): Disposable {
   const { DatabaseSync } = loadSqlite();
-  const database = new DatabaseSync(join(folder, ".lock"));
+  const database = new DatabaseSync(join(directory, ".lock"));
   try {
     database.exec("PRAGMA journal_mode = MEMORY; BEGIN EXCLUSIVE");
     return database;
@@ -18,7 +18,7 @@ export function lockFolder(folder: string): Disposable {
     database.close();
     if (!String(error).includes("locked")) throw error;
     throw new UserError(
-      `cannot use ${folder} because it is in use: each process needs a folder of its own`,
+      `cannot use ${directory} because it is in use: each process needs a folder of its own`,
     );
   }
 }

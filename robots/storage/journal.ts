@@ -12,8 +12,8 @@ import { type FileHandle, open, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { ByteWriter } from "../crdt/bytes.ts";
 import { UserError } from "../platform/user_error.ts";
-import { lockFolder } from "./folder_lock.ts";
-import { makeFolders } from "./make_folders.ts";
+import { lockDirectory } from "./folder_lock.ts";
+import { makeDirectories } from "./make_folders.ts";
 import {
   fileOf,
   FRAME_BYTES,
@@ -22,7 +22,7 @@ import {
   TRAILER_BYTES,
   trailerOf,
 } from "./record_file.ts";
-import { syncFolder } from "./write_atomically.ts";
+import { syncDirectory } from "./write_atomically.ts";
 
 export interface Journal {
   /**
@@ -52,7 +52,7 @@ export interface Journal {
 }
 
 /** Readable only by its owner. */
-const FOLDER_MODE = 0o700;
+const DIRECTORY_MODE = 0o700;
 const FILE_MODE = 0o600;
 
 /**
@@ -76,18 +76,20 @@ const FILE_MODE = 0o600;
  * await second.close();
  * ```
  */
-export async function openJournal(folder: string, name = "journal"): Promise<Journal> {
+export async function openJournal(directory: string, name = "journal"): Promise<Journal> {
   let lock: Disposable | undefined;
   try {
-    makeFolders(folder, FOLDER_MODE);
-    lock = lockFolder(folder);
-    const path = join(folder, name);
+    makeDirectories(directory, DIRECTORY_MODE);
+    lock = lockDirectory(directory);
+    const path = join(directory, name);
     return new FileJournal(path, await openFile(path), lock);
   } catch (error) {
     lock?.[Symbol.dispose]();
     if (error instanceof UserError) throw error;
     const reason = error instanceof Error ? error.message : String(error);
-    throw new UserError(`cannot use ${folder} because it must be a folder to write to: ${reason}`);
+    throw new UserError(
+      `cannot use ${directory} because it must be a folder to write to: ${reason}`,
+    );
   }
 }
 
@@ -274,7 +276,7 @@ async function writeBeside(path: string, records: Iterable<Uint8Array>): Promise
 
 async function takePlace(path: string): Promise<void> {
   await rename(besides(path), path);
-  await syncFolder(dirname(path));
+  await syncDirectory(dirname(path));
 }
 
 function besides(path: string): string {

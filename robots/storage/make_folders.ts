@@ -13,12 +13,12 @@ import { dirname } from "node:path";
  * @param mode Of those that are made.
  * @throws what the system says when it cannot be.
  */
-export function makeFolders(path: string, mode?: number): void {
+export function makeDirectories(path: string, mode?: number): void {
   try {
     makeOne(path, mode);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== "ENOENT" || dirname(path) === path) throw error;
-    makeFolders(dirname(path), mode);
+    makeDirectories(dirname(path), mode);
     makeOne(path, mode);
   }
 }

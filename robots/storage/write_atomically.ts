@@ -31,15 +31,15 @@ export async function writeAtomically(
   stillMay: () => boolean = () => true,
   halfway?: () => Promise<void>,
 ): Promise<boolean> {
-  const folder = dirname(path);
-  await mkdir(folder, { recursive: true });
+  const directory = dirname(path);
+  await mkdir(directory, { recursive: true });
   if (await holds(path, bytes)) return true;
   const mine = `.${basename(path)}.${writer}.`;
-  for (const name of await readdir(folder)) {
+  for (const name of await readdir(directory)) {
     if (name.startsWith(mine) && /^\d+\.tmp$/.test(name.slice(mine.length)))
-      await rm(join(folder, name), { force: true });
+      await rm(join(directory, name), { force: true });
   }
-  const temporary = join(folder, `${mine}${process.pid}.tmp`);
+  const temporary = join(directory, `${mine}${process.pid}.tmp`);
   // A secret is its owner's, unless the file that it replaces was shared.
   const mode = ((await stat(path).catch(() => undefined))?.mode ?? OWNER_ONLY) & 0o777;
   const file = await open(temporary, "wx", mode);
@@ -57,27 +57,27 @@ export async function writeAtomically(
     return false;
   }
   await rename(temporary, path);
-  await syncFolder(folder);
+  await syncDirectory(directory);
   return true;
 }
 
 /** A name is lasting only when its folder is. Windows has no such call and needs none. */
-export async function syncFolder(folder: string): Promise<void> {
+export async function syncDirectory(directory: string): Promise<void> {
   if (process.platform === "win32") return;
-  const directory = await open(folder, "r");
+  const dir = await open(directory, "r");
   try {
-    await directory.sync();
+    await dir.sync();
   } finally {
-    await directory.close();
+    await dir.close();
   }
 }
 
 /** Removes what writers that died left half-written beside `path`. Call it when nobody writes there any more. */
 export async function removeHalfWritten(path: string): Promise<void> {
-  const folder = dirname(path);
-  for (const name of await readdir(folder)) {
+  const directory = dirname(path);
+  for (const name of await readdir(directory)) {
     if (name.startsWith(`.${basename(path)}.`) && name.endsWith(".tmp")) {
-      await rm(join(folder, name), { force: true });
+      await rm(join(directory, name), { force: true });
     }
   }
 }

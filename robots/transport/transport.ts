@@ -13,7 +13,7 @@ export const MESSAGE_BYTES_MAX = 128 * 1024;
 
 /** What people read of a message without decoding it. Transports may show it, never rely on it. */
 export interface MessageLabel {
-  /** `robot-boot-seq`. */
+  /** `robot-generation-seq`. */
   readonly id: string;
   /** What it carries: `summary`, `update` or `summary+update`. */
   readonly kind: string;

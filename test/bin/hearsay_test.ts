@@ -37,7 +37,7 @@ export async function main(args: string[]): Promise<void> {
 /** A Node that cannot run TypeScript, if this machine has one. */
 const oldNode = (process.env["PATH"] ?? "")
   .split(delimiter)
-  .map((folder) => join(folder, "node"))
+  .map((directory) => join(directory, "node"))
   .find((path) => {
     const version = /^v(\d+)/.exec(spawnSync(path, ["--version"], { encoding: "utf8" }).stdout);
     return Number(version?.[1] ?? Infinity) < 22;

@@ -224,7 +224,7 @@ const PACKAGED: Readonly<Record<string, readonly string[]>> = {
 function oldNode(): string | undefined {
   return (process.env["PATH"] ?? "")
     .split(delimiter)
-    .map((folder) => join(folder, "node"))
+    .map((directory) => join(directory, "node"))
     .find((path) => {
       const { stdout } = spawnSync(path, ["--version"], { encoding: "utf8" });
       return Number(/^v(\d+)/.exec(stdout ?? "")?.[1] ?? Infinity) < 22;

@@ -95,10 +95,10 @@ export const r3 = robotId("r3");
 /** A message with these words, and with the summary of somebody who knows exactly them. */
 export function message(from: RobotId, update: SecretUpdate): Message<SecretSummary, SecretUpdate> {
   const replica = new SecretReplica(from, WORDS.length);
-  replica.merge(update, { from, boot: 1, seq: 1 });
+  replica.merge(update, { from, generation: 1, seq: 1 });
   return {
     from,
-    boot: 1,
+    generation: 1,
     seq: 7,
     lamport: 9,
     wantsUpdate: true,

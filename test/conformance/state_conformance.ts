@@ -57,7 +57,7 @@ export function stateConformance(open: () => Promise<Bench>): void {
     for (let i = 0; i < KEYS_EACH; i++) state.set(`${name}${i}`, new Uint8Array([i]), 1000 + i);
     state.set("common", new TextEncoder().encode(name), 2000);
     const replica = new StateReplica(state, { strategy, messageBytesMax: MESSAGE_BYTES_MAX });
-    const robot = new Robot({ id, boot: 1, replica, quietMs: 1000, nowMs: 0 });
+    const robot = new Robot({ id, generation: 1, replica, quietMs: 1000, nowMs: 0 });
     robot.setPeers(new Roster(ROBOTS.map(robotId)));
     const driver = new Driver({
       robot,

@@ -210,11 +210,11 @@ function bareConformance(open: () => Promise<Bench>): void {
     await sendAll(a, b.id, numbered("m", 20));
     // By the time a later message is elsewhere, these had their chance to be delivered too soon.
     await deliver(message("elsewhere"), await join(bench, "c"));
-    const firstLife = b;
+    const firstGeneration = b;
     b = await join(bench, "b");
     await settle(b, 20);
     expect(b.texts()).toEqual(due(bench, numbered("m", 20), b.texts()));
-    expect(firstLife.received).toEqual([]);
+    expect(firstGeneration.received).toEqual([]);
   });
 
   test("never delivers a forgotten message to a later life", async () => {

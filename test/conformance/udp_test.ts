@@ -10,7 +10,7 @@ transportConformance("UDP", async () => {
   const opened: DatagramTransport[] = [];
   return {
     async transport(self) {
-      const transport = await openUdpTransport({ self, life: String(opened.length) });
+      const transport = await openUdpTransport({ self, generation: String(opened.length) });
       introduce(transport, opened);
       return transport;
     },

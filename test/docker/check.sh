@@ -25,7 +25,7 @@ hearsay() { compose exec -T robot hearsay "$@"; }
 results() { # how many winners have written the very secret
   compose exec -T robot sh -c 'cat /data/demo-*/secret.txt | grep -c "that is the whole trick, and it is enough."'
 }
-later_life() { hearsay status demo --json | grep -Eq "\"robot\":\"$1\"[^}]*\"boot\":([2-9]|1[0-9])"; }
+later_life() { hearsay status demo --json | grep -Eq "\"robot\":\"$1\"[^}]*\"generation\":([2-9]|1[0-9])"; }
 win() { # WHAT; an `up` that ends by itself, with a winner
   say "$1"
   compose up 2>&1 | tee "$log"

@@ -7,15 +7,15 @@ import { expect, test } from "vitest";
 
 import { openStore } from "../cli/fixture.ts";
 import { eventually } from "../support/eventually.ts";
-import { freshFolder, hearsay, onSharedRedis, startHearsay } from "../support/hearsay.ts";
+import { tempDirectory, hearsay, onSharedRedis, startHearsay } from "../support/hearsay.ts";
 import { freshRun } from "../support/redis.ts";
 
 const QUICK = ["--robots", "1", "--gossip-ms", "20", "--quiet-ms", "0"];
 
 test("--again replaces a run that has ended, or whose processes are dead, and no other", async () => {
   const run = freshRun();
-  const folder = freshFolder();
-  const shared = onSharedRedis(run, folder);
+  const directory = tempDirectory();
+  const shared = onSharedRedis(run, directory);
   const store = await openStore(run);
   const state = (): Promise<string | null> => store.redis.hget(store.keys.run, "state");
 
@@ -36,7 +36,7 @@ test("--again replaces a run that has ended, or whose processes are dead, and no
     expect(await hearsay(["run", ...shared, ...QUICK, "--again"])).toMatchObject({ code: 0 });
     expect(await store.redis.exists(`${store.keys.prefix}leftover`)).toBe(left);
   }
-  const names = (await readdir(folder)).sort();
+  const names = (await readdir(directory)).sort();
   const stamped: unknown = expect.stringMatching(`^${run}-\\d{8}T\\d{6}\\.\\d{3}$`);
   expect(names).toEqual([run, stamped, stamped]);
 }, 180_000);

@@ -7,15 +7,15 @@ import { expect, test } from "vitest";
 
 import { eventually } from "../support/eventually.ts";
 import { freePorts } from "../support/free_ports.ts";
-import { freshFolder, hearsay, startHearsay } from "../support/hearsay.ts";
+import { tempDirectory, hearsay, startHearsay } from "../support/hearsay.ts";
 
 test("bots hear each other and keep it, each in a folder of its own", async () => {
   const [port] = await freePorts(1);
-  const folder = freshFolder();
-  const place = ["--bind", `127.0.0.1:${port}`, "--dir", folder];
+  const directory = tempDirectory();
+  const place = ["--bind", `127.0.0.1:${port}`, "--dir", directory];
   const bots = startHearsay(["chat", "bots", "2", "--rate", "50", ...place]);
   const heard = async (name: string): Promise<string> =>
-    (await hearsay(["chat", "log", join(folder, name)])).stdout;
+    (await hearsay(["chat", "log", join(directory, name)])).stdout;
   await eventually(async () => {
     const logs = await Promise.all(["bot1", "bot2"].map(heard));
     return logs.every((log) => /bot1.*: /.test(log) && /bot2.*: /.test(log));

@@ -9,7 +9,7 @@ import { expect, it } from "vitest";
 
 import { readJournal } from "../../apps/chat/core/chat_journal.ts";
 import { eventKey } from "../../apps/chat/core/event.ts";
-import { freshFolder } from "../support/hearsay.ts";
+import { tempDirectory } from "../support/hearsay.ts";
 import { runs } from "../support/runs.ts";
 
 const WRITER = join(import.meta.dirname, "../support/chat_writer.ts");
@@ -17,10 +17,10 @@ const WRITER = join(import.meta.dirname, "../support/chat_writer.ts");
 const KILLS = runs(3, 100);
 
 it(`loses nothing over ${KILLS} kills`, async () => {
-  const folder = join(freshFolder(), "chat");
+  const directory = join(tempDirectory(), "chat");
   const acknowledged = new Set<string>();
-  for (let life = 1; life <= KILLS; life++) {
-    const writer = spawn(process.execPath, [WRITER, folder, String(life)], {
+  for (let generation = 1; generation <= KILLS; generation++) {
+    const writer = spawn(process.execPath, [WRITER, directory, String(generation)], {
       stdio: ["ignore", "pipe", "inherit"],
     });
     const ended = once(writer, "exit");
@@ -28,10 +28,10 @@ it(`loses nothing over ${KILLS} kills`, async () => {
     for await (const key of createInterface(writer.stdout)) {
       acknowledged.add(key);
       // At another moment of a write each time.
-      if (++count === 20 + 7 * life) writer.kill("SIGKILL");
+      if (++count === 20 + 7 * generation) writer.kill("SIGKILL");
     }
     expect(await ended).toEqual([null, "SIGKILL"]);
-    const kept = new Set(Array.from(readJournal(folder), eventKey));
+    const kept = new Set(Array.from(readJournal(directory), eventKey));
     expect([...acknowledged].filter((key) => !kept.has(key))).toEqual([]);
   }
   expect(acknowledged.size).toBeGreaterThan(20 * KILLS);

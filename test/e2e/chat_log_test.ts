@@ -6,7 +6,7 @@ import { expect, it } from "vitest";
 
 import { hearsay } from "../support/hearsay.ts";
 
-const FOLDER = join(import.meta.dirname, "../apps/chat/core/golden/first");
+const DIRECTORY = join(import.meta.dirname, "../apps/chat/core/golden/first");
 
 async function log(...args: readonly string[]): Promise<string> {
   const { stdout, stderr } = await hearsay(["chat", "log", ...args], { env: { TZ: "UTC" } });
@@ -14,7 +14,7 @@ async function log(...args: readonly string[]): Promise<string> {
 }
 
 it("prints it decoded, finds, and says in one line what is wrong", async () => {
-  expect(await log(FOLDER)).toBe(
+  expect(await log(DIRECTORY)).toBe(
     [
       "2023-11-14 22:13:20  Ann joined as Ann",
       "2020-09-13 12:26:40  Rob joined as Βοb 👋🏽",
@@ -25,8 +25,10 @@ it("prints it decoded, finds, and says in one line what is wrong", async () => {
       "",
     ].join("\n"),
   );
-  expect(await log(FOLDER, "--search", "BOB")).toBe("2020-09-13 12:26:40  Rob joined as Βοb 👋🏽\n");
-  const found = JSON.parse(await log(FOLDER, "--search", "לו", "--json")) as unknown;
+  expect(await log(DIRECTORY, "--search", "BOB")).toBe(
+    "2020-09-13 12:26:40  Rob joined as Βοb 👋🏽\n",
+  );
+  const found = JSON.parse(await log(DIRECTORY, "--search", "לו", "--json")) as unknown;
   expect(found).toMatchObject({ kind: "message", author: "ann.1", seq: 2, text: "שלום" });
   expect(await log("/nowhere")).toMatch(/^hearsay: cannot read \/nowhere because .*\n$/);
   expect(await log()).toBe("hearsay: missing required argument 'folder'\n");

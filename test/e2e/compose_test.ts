@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { describe, expect, it, test } from "vitest";
 
 import { runCommand } from "../../cli/run/run.ts";
-import { freshFolder, type Running, startHearsay } from "../support/hearsay.ts";
+import { tempDirectory, type Running, startHearsay } from "../support/hearsay.ts";
 import { startRedis } from "../support/redis.ts";
 import { parseYamlSubset } from "../support/yaml_subset.ts";
 
@@ -164,14 +164,14 @@ describe("docker-compose.yml", () => {
 test("what the containers run reconstructs the secret, and again at the next `up`", async () => {
   const { coordinator, robot } = compose().services;
   const redis = await startRedis();
-  const folder = freshFolder();
+  const directory = tempDirectory();
   // Instead of the network and the volume; all the rest is what stands in the file.
   const start = ({ environment, command }: Service): Running => {
     const own = Object.entries({ ...imageEnvironment(), ...environment }).flatMap(([name, value]) =>
       value === null ? [] : [[name, interpolate(value)] as const],
     );
-    const env = { ...Object.fromEntries(own), HEARSAY_REDIS: redis.url, HEARSAY_DIR: folder };
-    return startHearsay(command, { env, cwd: folder });
+    const env = { ...Object.fromEntries(own), HEARSAY_REDIS: redis.url, HEARSAY_DIR: directory };
+    return startHearsay(command, { env, cwd: directory });
   };
   // Robots first: nobody says that the coordinator is the quicker one.
   const robots = Array.from({ length: Number(interpolate(robot.scale!)) }, () => start(robot));
@@ -182,18 +182,20 @@ test("what the containers run reconstructs the secret, and again at the next `up
   const ended = await Promise.all(robots.map(({ finished }) => finished));
   for (const robotEnd of ended) expect(robotEnd).toMatchObject({ code: 0 });
 
-  const results = (await readdir(folder)).sort();
+  const results = (await readdir(directory)).sort();
   expect(results).toEqual([expect.stringMatching(/^demo-\d{8}T/), expect.stringMatching(/^demo-/)]);
   for (const name of results) {
-    const record = await readFile(join(folder, name, "run.json"), "utf8");
+    const record = await readFile(join(directory, name, "run.json"), "utf8");
     const { result, config } = JSON.parse(record);
     expect(result).toMatchObject({ robots: 10, claims: 1, violations: 0 });
-    expect(result.file).toBe(join(folder, name, "secret.txt"));
+    expect(result.file).toBe(join(directory, name, "secret.txt"));
     const written = await readFile(result.file);
     expect(createHash("sha256").update(written).digest("hex")).toBe(config.secret.sha256);
   }
   // No two robots in one place; a late one may have found the run won already.
-  const places = ended.map(({ stderr }) => [...stderr.matchAll(/"robot":"(r\d+)","boot":1}/g)]);
+  const places = ended.map(({ stderr }) => [
+    ...stderr.matchAll(/"robot":"(r\d+)","generation":1}/g),
+  ]);
   const first = places.flatMap(([joined]) => joined?.[1] ?? []);
   expect(first.length).toBeGreaterThan(1);
 }, 180_000);

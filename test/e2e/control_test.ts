@@ -7,10 +7,10 @@ import { expect, it } from "vitest";
 
 import { openWatched, startChromium } from "../../tools/chromium.ts";
 import { eventually } from "../support/eventually.ts";
-import { freshFolder, hearsay, onSharedRedis, startHearsay } from "../support/hearsay.ts";
+import { tempDirectory, hearsay, onSharedRedis, startHearsay } from "../support/hearsay.ts";
 
 it("cuts, heals, kills, revives and loses messages from the page", async () => {
-  const dir = freshFolder();
+  const dir = tempDirectory();
   const at = onSharedRedis("control", dir);
   const flags = "--robots 4 --quiet-ms 600000 --loss 0 --duplicate 0 --delay-ms 0 --json --control";
   const run = startHearsay(["run", ...at, "--secret", "these are four words", ...flags.split(" ")]);

@@ -11,7 +11,7 @@ import { runKeys } from "../../robots/redis/keys.ts";
 import { checkNeeds, neededCommands } from "../../coordinator/run/redis_server/needs.ts";
 import type { PrivateServer } from "../../coordinator/run/redis_server/private_server.ts";
 import { eventually } from "../support/eventually.ts";
-import { freshFolder, hearsay, type Running, startHearsay } from "../support/hearsay.ts";
+import { tempDirectory, hearsay, type Running, startHearsay } from "../support/hearsay.ts";
 import { freshRun, startRedis } from "../support/redis.ts";
 
 const TEST_MS_MAX = 120_000;
@@ -31,7 +31,7 @@ async function tell({ url }: PrivateServer, ...command: [string, ...string[]]): 
 }
 
 const args = (url: string, ...more: string[]): string[] => {
-  const place = ["--run", freshRun(), "--dir", freshFolder(), "--redis", url];
+  const place = ["--run", freshRun(), "--dir", tempDirectory(), "--redis", url];
   return ["run", ...place, "--no-live", "--robots", "3", "--timeout-ms", `${LIMIT_MS}`, ...more];
 };
 

@@ -13,7 +13,7 @@ import type { RobotId } from "../../robots/engine/ids.ts";
 import type { FaultPlan } from "../../robots/faults/plan.ts";
 import { BOUNDED_MS, eventually } from "../support/eventually.ts";
 import {
-  freshFolder,
+  tempDirectory,
   hearsay,
   onSharedRedis,
   resultOf,
@@ -30,18 +30,18 @@ const UNFINISHED: FaultPlan = { rules: [{ kind: "write-error", rate: 1 }] };
 
 /** A run that hosts can join, and that does not end by itself. */
 async function startRun(...more: string[]) {
-  const [run, folder] = [freshRun(), freshFolder()];
-  const plan = join(folder, "plan.json");
+  const [run, directory] = [freshRun(), tempDirectory()];
+  const plan = join(directory, "plan.json");
   await writeFile(plan, JSON.stringify(UNFINISHED));
   const args = ["--faults", plan, "--quiet-ms", "300", "--json", ...more];
-  const coordinator = startHearsay(["run", ...onSharedRedis(run, folder), ...args]);
+  const coordinator = startHearsay(["run", ...onSharedRedis(run, directory), ...args]);
   const redis = connect(redisUrl);
   onTestFinished(() => redis.disconnect());
   await whenReady(redis, BOUNDED_MS);
   const store = new RunStore(redis, run);
   await eventually(async () => (await store.describe())?.state === "running");
   const startHost = (name: string, robots: number, env = {}) => {
-    const dir = freshFolder();
+    const dir = tempDirectory();
     const where = ["--host-name", name, "--robots", `${robots}`, "--redis", redisUrl, "--dir", dir];
     return { dir, ...startHearsay(["host", run, ...where], { env }) };
   };
@@ -90,11 +90,11 @@ test("clocks of hosts may be wrong by ten minutes, either way", async () => {
     await eventually(async () => (await on(name)).length === 2);
     // It comes back soon, by whichever host.
     const [victim] = await on(name);
-    const { boot } = (await store.rosterEntry(victim!))!;
+    const { generation } = (await store.rosterEntry(victim!))!;
     await sendControl(store.redis, store.keys, { command: "kill", robot: victim! });
     await eventually(async () => {
       const now = await store.rosterEntry(victim!);
-      return now?.state === "running" && now.boot > boot;
+      return now?.state === "running" && now.generation > generation;
     });
   }
   await eventually(async () => {

@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 
 import { connect, whenReady } from "../../robots/redis/connect.ts";
 import { BOUNDED_MS, eventually } from "../support/eventually.ts";
-import { freshFolder, hearsay, startHearsay } from "../support/hearsay.ts";
+import { tempDirectory, hearsay, startHearsay } from "../support/hearsay.ts";
 import { freshRun, startRedis } from "../support/redis.ts";
 
 test("redis-cli sees streams, roster, shares, faults and ticks, and clean removes them all", async () => {
@@ -14,7 +14,7 @@ test("redis-cli sees streams, roster, shares, faults and ticks, and clean remove
   const redis = connect(url);
   await whenReady(redis, BOUNDED_MS);
   await redis.set("somebody:else", "stays");
-  const dir = freshFolder();
+  const dir = tempDirectory();
   // Delays keep messages in the inboxes long enough to be seen.
   const args = ["--robots", "4", "--quiet-ms", "3000", "--redis", url, "--dir", dir, "--json"];
   const running = startHearsay(["run", "--run", run, ...args]);
@@ -59,7 +59,7 @@ test("redis-cli sees streams, roster, shares, faults and ticks, and clean remove
   expect(JSON.parse(roster["r1"]!)).toEqual({
     host: expect.any(String),
     pid: expect.any(Number),
-    boot: 1,
+    generation: 1,
     state: "running",
   });
   const [, event] = await redis.xrange(key("events"), "-", "+", "COUNT", 2);
@@ -76,7 +76,7 @@ test("redis-cli sees streams, roster, shares, faults and ticks, and clean remove
   await eventually(async () => (await redis.exists(key("winner"))) === 1);
   expect(JSON.parse((await redis.get(key("winner")))!)).toEqual({
     claimant: expect.stringMatching(/^r[1-4]$/),
-    boot: 1,
+    generation: 1,
     digest: expect.stringMatching(/^[0-9a-f]{64}$/),
   });
   expect((await running.finished).code).toBe(0);

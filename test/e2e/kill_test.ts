@@ -11,7 +11,7 @@ import { RunStore } from "../../robots/redis/run_store.ts";
 import { robotId } from "../../robots/engine/ids.ts";
 import { eventually } from "../support/eventually.ts";
 import {
-  freshFolder,
+  tempDirectory,
   hearsay,
   isAlive,
   onSharedRedis,
@@ -26,7 +26,7 @@ const sha256 = (bytes: Uint8Array): string => createHash("sha256").update(bytes)
 
 test("a robot killed every 200 ms: restarts, one claim, the right file, no orphan", async () => {
   const run = freshRun();
-  const dir = freshFolder();
+  const dir = tempDirectory();
   const file = join(import.meta.dirname, "../../LICENSE");
   const args = ["--secret-file", file, "--kill-every-ms", "200", "--robots", "10", "--json"];
   const done = await hearsay(["run", ...onSharedRedis(run, dir), ...args]);
@@ -43,7 +43,7 @@ test("a robot killed every 200 ms: restarts, one claim, the right file, no orpha
 
 test("kills that leave robots no time to live get a warning, and the run its chance", async () => {
   const args = ["--kill-every-ms", "50", "--quiet-ms", "5000", "--timeout-ms", "1000", "--json"];
-  const done = await hearsay(["run", ...onSharedRedis(freshRun(), freshFolder()), ...args]);
+  const done = await hearsay(["run", ...onSharedRedis(freshRun(), tempDirectory()), ...args]);
   expect(done.stderr.match(/warning: .*/g)).toEqual([
     expect.stringMatching(/--kill-every-ms 50 each of 10 robots lives 500 ms.*at least 100$/),
   ]);
@@ -52,7 +52,7 @@ test("kills that leave robots no time to live get a warning, and the run its cha
 
 test.runIf(linux)("the coordinator killed with SIGKILL leaves no robot and no Redis", async () => {
   const run = freshRun();
-  const dir = freshFolder();
+  const dir = tempDirectory();
   const args = ["--run", run, "--dir", dir, "--quiet-ms", "60000", "--kill-every-ms", "200"];
   const running = startHearsay(["run", ...args]);
   await eventually(async () => (await robotProcessesOf(run)).length >= 5);
@@ -70,7 +70,7 @@ test.runIf(linux)("the coordinator killed with SIGKILL leaves no robot and no Re
 
 test("a winner that dies between its claim and its file is started again and finishes", async () => {
   const run = freshRun();
-  const dir = freshFolder();
+  const dir = tempDirectory();
   const running = startHearsay([
     "run",
     ...onSharedRedis(run, dir),
@@ -86,7 +86,7 @@ test("a winner that dies between its claim and its file is started again and fin
   const store = new RunStore(redis, run);
   await eventually(async () => (await store.roster()).size === 4);
   const { config } = (await store.describe())!;
-  const claim = { claimant: robotId("r2"), boot: 0, digest: config.secret.sha256 };
+  const claim = { claimant: robotId("r2"), generation: 0, digest: config.secret.sha256 };
   await redis.set(store.keys.winner, JSON.stringify(claim));
   const done = await running.finished;
   redis.disconnect();

@@ -9,7 +9,7 @@ import { expect, onTestFinished, test } from "vitest";
 
 import { Mesh, type MeshOptions } from "../../robots/mesh/mod.ts";
 import { eventually } from "../support/eventually.ts";
-import { freshFolder } from "../support/hearsay.ts";
+import { tempDirectory } from "../support/hearsay.ts";
 import { soon } from "../support/mesh_command.ts";
 import { runs } from "../support/runs.ts";
 
@@ -31,8 +31,8 @@ class Counter {
 
   /** Starts it so often, and kills it each time after it has written a little. */
   async live(times: number): Promise<void> {
-    for (let life = 0; life < times; life++) {
-      const lines = await this.#liveOnce(1 + ((7 * life) % 40));
+    for (let generation = 0; generation < times; generation++) {
+      const lines = await this.#liveOnce(1 + ((7 * generation) % 40));
       const [found, ...written] = lines.filter((line) => !line.endsWith("?")).map(Number);
       this.lost += Math.max(0, this.acknowledged - found!);
       this.acknowledged = written.at(-1)!;
@@ -59,12 +59,12 @@ test("with a folder nothing that was acknowledged is lost, however often nodes a
   const seeds = await Promise.all(["a", "b", "c"].map((id) => Mesh.open({ id })));
   const all = seeds.map((seed) => ({ id: seed.id, address: seed.status().address }));
   await Promise.all(seeds.map((seed) => seed.close()));
-  const folder = freshFolder();
+  const directory = tempDirectory();
   const options = all.map(({ id, address }) => ({
     id,
     bind: Number(address.split(":")[1]),
     peers: all.map((each) => each.address).filter((each) => each !== address),
-    dir: join(folder, id),
+    dir: join(directory, id),
   }));
   const counters = options.map((each) => new Counter(each));
   await Promise.all(counters.map((counter) => counter.live(runs(3, 67))));

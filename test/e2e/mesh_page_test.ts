@@ -16,7 +16,7 @@ const ROOT = join(import.meta.dirname, "../..");
 
 /** A program of the page in a folder of its own. */
 class PageProgram {
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #name: string;
 
   /** @param ports What ports of the page are here. */
@@ -26,10 +26,10 @@ class PageProgram {
     code = code.replace(/\b\d{4}\b/g, (port) => ports[port] ?? port);
     // Within this package it finds it by its name.
     mkdirSync(join(ROOT, ".cache"), { recursive: true });
-    const folder = mkdtempSync(join(ROOT, ".cache/mesh-page-"));
-    onTestFinished(() => rmSync(folder, { recursive: true }));
-    writeFileSync(join(folder, name), code);
-    this.#folder = folder;
+    const directory = mkdtempSync(join(ROOT, ".cache/mesh-page-"));
+    onTestFinished(() => rmSync(directory, { recursive: true }));
+    writeFileSync(join(directory, name), code);
+    this.#directory = directory;
     this.#name = name;
   }
 
@@ -38,7 +38,7 @@ class PageProgram {
     env: Readonly<Record<string, string>> = {},
   ): ChildProcess {
     const options = {
-      cwd: this.#folder,
+      cwd: this.#directory,
       env: { ...process.env, ...env },
       stdio: "inherit",
     } as const;

@@ -15,7 +15,7 @@ import { encodeMessage } from "../../robots/runtime/envelope.ts";
 import type { HearsayEvent } from "../../robots/runtime/events.ts";
 import { secretCodec } from "../../robots/secret/codec.ts";
 import { BOUNDED_MS, eventually } from "../support/eventually.ts";
-import { freshFolder, onSharedRedis, resultOf, startHearsay } from "../support/hearsay.ts";
+import { tempDirectory, onSharedRedis, resultOf, startHearsay } from "../support/hearsay.ts";
 import { freshRun, redisUrl } from "../support/redis.ts";
 
 const victim = robotId("r1");
@@ -23,18 +23,18 @@ const victim = robotId("r1");
 /** Starts a run of four robots that waits a while before it ends; resolves when all of them live. */
 async function startRun() {
   const run = freshRun();
-  const folder = freshFolder();
+  const directory = tempDirectory();
   const args = ["--robots", "4", "--quiet-ms", "4000", "--json"];
-  const running = startHearsay(["run", ...onSharedRedis(run, folder), ...args]);
+  const running = startHearsay(["run", ...onSharedRedis(run, directory), ...args]);
   const redis = connect(redisUrl);
   await whenReady(redis, BOUNDED_MS);
   const store = new RunStore(redis, run);
   await eventually(async () => (await redis.xlen(store.keys.events)) > 20);
-  return { run, folder, running, redis, store };
+  return { run, directory, running, redis, store };
 }
 
-async function eventsOf(folder: string, run: string): Promise<HearsayEvent[]> {
-  const lines = (await readFile(join(folder, run, "events.jsonl"), "utf8")).trim().split("\n");
+async function eventsOf(directory: string, run: string): Promise<HearsayEvent[]> {
+  const lines = (await readFile(join(directory, run, "events.jsonl"), "utf8")).trim().split("\n");
   return lines.map((line) => JSON.parse(line) as HearsayEvent);
 }
 
@@ -84,14 +84,14 @@ test("a fault plan put into Redis by hand that is none leaves the one in force",
 });
 
 test("a forged update that contradicts a known word costs one life and leaves evidence", async () => {
-  const { run, folder, running, redis, store } = await startRun();
+  const { run, directory, running, redis, store } = await startRun();
   const { config } = (await store.describe())!;
   const codec = secretCodec(config.secret.wordCount);
   const known = codec.decodeUpdate((await store.share(victim))!)![0]!;
   const from = robotId("mallory");
   const forged = {
     from,
-    boot: 1,
+    generation: 1,
     seq: 1,
     lamport: 7,
     wantsUpdate: false,
@@ -108,7 +108,7 @@ test("a forged update that contradicts a known word costs one life and leaves ev
   // The file is right, but something broke: whoever runs this must hear of it.
   expect(done.code).toBe(1);
   expect(done.stderr).toMatch(/the run failed: 1 broken invariant/);
-  const [violation, ...others] = (await eventsOf(folder, run)).filter(
+  const [violation, ...others] = (await eventsOf(directory, run)).filter(
     ({ kind }) => kind === "invariant-violated",
   );
   expect(others).toEqual([]);

@@ -16,7 +16,7 @@ import type { HearsayEvent } from "../../robots/runtime/events.ts";
 import { secretCodec } from "../../robots/secret/codec.ts";
 import { BOUNDED_MS, eventually } from "../support/eventually.ts";
 import {
-  freshFolder,
+  tempDirectory,
   hearsay,
   onSharedRedis,
   resultOf,
@@ -31,7 +31,7 @@ const sha256 = (bytes: Uint8Array): string => createHash("sha256").update(bytes)
 /** Starts a run of four robots under `rules`; times of the rules count from its start. */
 async function startRun(rules: readonly Rule[], ...more: string[]) {
   const run = freshRun();
-  const dir = freshFolder();
+  const dir = tempDirectory();
   const plan = join(dir, "plan.json");
   await writeFile(plan, JSON.stringify({ seed: "e2e", rules }));
   const only = ["--loss", "0", "--duplicate", "0", "--delay-ms", "0", "--faults", plan];
@@ -183,7 +183,10 @@ test("a claimant and a writer die, and their next lives finish what they began",
   const [atClaim, atWrite] = events.filter(({ kind }) => kind === "faulted");
   // The claim stands, so nobody else can finish.
   expect(result).toMatchObject({ winner: atClaim!.robot, claims: 1, restarts: 2 });
-  expect(atWrite).toMatchObject({ robot: atClaim!.robot, boot: (atClaim!.boot ?? 0) + 1 });
+  expect(atWrite).toMatchObject({
+    robot: atClaim!.robot,
+    generation: (atClaim!.generation ?? 0) + 1,
+  });
   expect(half).toEqual([expect.stringContaining(`.secret.txt.${atWrite!.robot}.`)]);
 });
 

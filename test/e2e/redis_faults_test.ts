@@ -8,14 +8,14 @@ import type { PrivateServer } from "../../coordinator/run/redis_server/private_s
 import { EventReader } from "../../robots/redis/event_stream.ts";
 import { runKeys, type RunName } from "../../robots/redis/keys.ts";
 import { BOUNDED_MS, eventually } from "../support/eventually.ts";
-import { freshFolder, resultOf, type Running, startHearsay } from "../support/hearsay.ts";
+import { tempDirectory, resultOf, type Running, startHearsay } from "../support/hearsay.ts";
 import { freshRun, startRedis } from "../support/redis.ts";
 
 /** Starts a run that goes on for some 8 s on a Redis of its own. */
 async function startRun(run: RunName): Promise<{ server: PrivateServer; running: Running }> {
   const server = await startRedis();
   const args = ["--robots", "6", "--quiet-ms", "8000", "--redis", server.url, "--json"];
-  const running = startHearsay(["run", "--run", run, "--dir", freshFolder(), ...args]);
+  const running = startHearsay(["run", "--run", run, "--dir", tempDirectory(), ...args]);
   await ticksOf(server.url, run);
   return { server, running };
 }
@@ -75,7 +75,7 @@ test("Redis stopped for 5 s the moment that the deal is complete", async () => {
   const redis = connect(server.url);
   await eventually(() => redis.status === "ready");
   const args = ["--robots", "4", "--quiet-ms", "500", "--redis", server.url, "--json"];
-  const running = startHearsay(["run", "--run", run, "--dir", freshFolder(), ...args]);
+  const running = startHearsay(["run", "--run", run, "--dir", tempDirectory(), ...args]);
   await eventually(async () => (await redis.hget(runKeys(run).run, "state")) === "running");
   process.kill(server.pid, "SIGSTOP");
   await new Promise((resolve) => {

@@ -8,10 +8,10 @@ import { expect, it } from "vitest";
 import { openWatched, startChromium } from "../../tools/chromium.ts";
 import { counted, grouped } from "../../robots/engine/format.ts";
 import { eventually } from "../support/eventually.ts";
-import { freshFolder, onSharedRedis, resultOf, startHearsay } from "../support/hearsay.ts";
+import { tempDirectory, onSharedRedis, resultOf, startHearsay } from "../support/hearsay.ts";
 
 it("shows a run with loss, a cut that heals, and kills: live, and when it is over", async () => {
-  const dir = freshFolder();
+  const dir = tempDirectory();
   const groups = [["r1", "r2", "r3"]];
   const plan = { rules: [{ kind: "partition", groups, afterMs: 0, untilMs: 3000 }] };
   const flags = ["--robots", "6", "--loss", "0.2", "--kill-every-ms", "1500", "--seed", "9"];

@@ -11,13 +11,19 @@ import { connect, whenReady } from "../../robots/redis/connect.ts";
 import { runKeys } from "../../robots/redis/keys.ts";
 import { freshRun, redisUrl } from "../support/redis.ts";
 import { BOUNDED_MS, eventually } from "../support/eventually.ts";
-import { freshFolder, hearsay, onSharedRedis, resultOf, startHearsay } from "../support/hearsay.ts";
+import {
+  tempDirectory,
+  hearsay,
+  onSharedRedis,
+  resultOf,
+  startHearsay,
+} from "../support/hearsay.ts";
 
 const sha256 = (bytes: Uint8Array): string => createHash("sha256").update(bytes).digest("hex");
 
 describe("hearsay run", () => {
   test("starts a Redis of its own, finds the secret and leaves its folder", async () => {
-    const dir = freshFolder();
+    const dir = tempDirectory();
     const done = await hearsay(["run", "--dir", dir, "--run", "alone", "--quiet-ms", "300"]);
     expect(done.stderr).not.toMatch(/at .*\.ts/);
     expect(done.code, done.stderr).toBe(0);
@@ -35,7 +41,7 @@ describe("hearsay run", () => {
 
   test("gives back a real text file to the byte under loss and duplication", async () => {
     const run = freshRun();
-    const dir = freshFolder();
+    const dir = tempDirectory();
     const file = join(import.meta.dirname, "../../package-lock.json");
     const args = ["--secret-file", file, "--robots", "12", "--loss", "0.3", "--duplicate", "0.2"];
     const out = join(dir, "copy.json");
@@ -62,7 +68,7 @@ describe("hearsay run", () => {
 
   test("gives back a megabyte of random bytes cut into chunks", async () => {
     const run = freshRun();
-    const dir = freshFolder();
+    const dir = tempDirectory();
     const file = join(dir, "random.bin");
     const bytes = randomBytes(1024 * 1024);
     await writeFile(file, bytes);
@@ -87,7 +93,7 @@ describe("hearsay run", () => {
       HEARSAY_TICKS: "timer",
       HEARSAY_GOSSIP_MS: "20",
     };
-    const dir = freshFolder();
+    const dir = tempDirectory();
     const done = await hearsay(["run", ...onSharedRedis(run, dir), "--json"], { env });
     expect(done.code, done.stderr).toBe(0);
     const { config } = JSON.parse(await readFile(join(dir, run, "run.json"), "utf8"));
@@ -97,7 +103,7 @@ describe("hearsay run", () => {
 
   test("gives up at its limit, says why and exits 1", async () => {
     const run = freshRun();
-    const dir = freshFolder();
+    const dir = tempDirectory();
     const plan = join(dir, "plan.json");
     await writeFile(
       plan,
@@ -112,7 +118,7 @@ describe("hearsay run", () => {
 
   test("names the winner that cannot write, and why", async () => {
     const run = freshRun();
-    const dir = freshFolder();
+    const dir = tempDirectory();
     const out = join(dir, "copy.txt");
     const args = ["--out", out, "--robots", "3", "--quiet-ms", "1000", "--timeout-ms", "12000"];
     const running = startHearsay(["run", ...onSharedRedis(run, dir), ...args, "--json"]);
@@ -132,7 +138,7 @@ describe("hearsay run", () => {
 
   test("names a winner key that nobody can claim", async () => {
     const run = freshRun();
-    const dir = freshFolder();
+    const dir = tempDirectory();
     const args = ["--robots", "3", "--quiet-ms", "1000", "--timeout-ms", "12000", "--json"];
     const running = startHearsay(["run", ...onSharedRedis(run, dir), ...args]);
     const redis = connect(redisUrl);
@@ -150,7 +156,7 @@ describe("hearsay run", () => {
 
   test("names the faults of its plan that never fired", async () => {
     const run = freshRun();
-    const dir = freshFolder();
+    const dir = tempDirectory();
     const plan = join(dir, "plan.json");
     await writeFile(plan, JSON.stringify({ rules: [{ kind: "loss", rate: 1, from: ["nobody"] }] }));
     const args = ["--faults", plan, "--robots", "3", "--quiet-ms", "100"];
@@ -161,7 +167,7 @@ describe("hearsay run", () => {
   test("ends cleanly on Ctrl-C", async () => {
     const run = freshRun();
     const args = ["--quiet-ms", "60000", "--robots", "3", "--no-live"];
-    const running = startHearsay(["run", ...onSharedRedis(run, freshFolder()), ...args]);
+    const running = startHearsay(["run", ...onSharedRedis(run, tempDirectory()), ...args]);
     await eventually(() => /knows every word/.test(running.stdout()));
     running.process.kill("SIGINT");
     const done = await running.finished;

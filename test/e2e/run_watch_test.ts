@@ -8,7 +8,7 @@ import { close, connect, whenReady } from "../../robots/redis/connect.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
 import { openWatched, startChromium } from "../../tools/chromium.ts";
 import { eventually } from "../support/eventually.ts";
-import { freshFolder, onSharedRedis } from "../support/hearsay.ts";
+import { tempDirectory, onSharedRedis } from "../support/hearsay.ts";
 import { inTerminal, noPseudoTerminal } from "../support/pseudo_terminal.ts";
 import { freshRun, redisUrl } from "../support/redis.ts";
 
@@ -17,7 +17,7 @@ const SHIM = join(import.meta.dirname, "../../bin/hearsay.mjs");
 describe.skipIf(noPseudoTerminal())(`hearsay run --watch (${noPseudoTerminal()})`, () => {
   it("waits at a terminal for somebody to look, and shows the end until Ctrl-C", async () => {
     const run = freshRun();
-    const dir = freshFolder();
+    const dir = tempDirectory();
     const flags = ["--robots", "2", "--watch", "--no-live"];
     const command = [process.execPath, SHIM, "run", ...onSharedRedis(run, dir), ...flags];
     const terminal = inTerminal(command, { columns: 200, rows: 20 });

@@ -6,7 +6,7 @@ import { expect, test } from "vitest";
 
 import { eventually } from "../support/eventually.ts";
 import { freePorts } from "../support/free_ports.ts";
-import { freshFolder, type Running, skewedClock } from "../support/hearsay.ts";
+import { tempDirectory, type Running, skewedClock } from "../support/hearsay.ts";
 import { startScores } from "../support/scores_nodes.ts";
 
 const HOUR_MS = 3_600_000;
@@ -16,7 +16,7 @@ test.each([
   ["behind", -HOUR_MS],
 ])("each score stands until the next one while a clock is an hour %s", async (_, aheadMs) => {
   const ports = await freePorts(3);
-  const folders = ports.map(() => freshFolder());
+  const directories = ports.map(() => tempDirectory());
   const start = (i: number, skewMs: number): Promise<Running> => {
     const peers = ports.filter((port) => port !== ports[i]).map((port) => `127.0.0.1:${port}`);
     const args = [
@@ -25,7 +25,7 @@ test.each([
       "--peers",
       peers.join(","),
       "--dir",
-      folders[i]!,
+      directories[i]!,
     ];
     return startScores(args, { env: skewMs === 0 ? {} : skewedClock(skewMs) });
   };

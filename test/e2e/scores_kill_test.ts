@@ -3,7 +3,7 @@
  */
 import { expect, test } from "vitest";
 
-import { freshFolder } from "../support/hearsay.ts";
+import { tempDirectory } from "../support/hearsay.ts";
 import { runs } from "../support/runs.ts";
 import { freePorts } from "../support/free_ports.ts";
 import { startScores } from "../support/scores_nodes.ts";
@@ -12,20 +12,20 @@ const KILLS = runs(3, 100);
 
 test(`nothing that was acknowledged is lost over ${KILLS} kills`, async () => {
   const [port] = await freePorts(1);
-  const args = ["--addr", `127.0.0.1:${port}`, "--dir", freshFolder()];
+  const args = ["--addr", `127.0.0.1:${port}`, "--dir", tempDirectory()];
   const url = `http://127.0.0.1:${port}`;
   const acknowledged = new Map<string, number>();
-  for (let life = 0; life <= KILLS; life++) {
+  for (let generation = 0; generation <= KILLS; generation++) {
     const node = await startScores(args);
     const state = (await (await fetch(`${url}/state`)).json()) as Record<string, { score: number }>;
     for (const [id, score] of acknowledged) expect(state[id]!.score).toBeGreaterThanOrEqual(score);
     const writers = ["a", "b", "c"].map(async (id) => {
-      for (let score = 1000 * life; ; score++) {
+      for (let score = 1000 * generation; ; score++) {
         const answer = await fetch(`${url}/update?playerId=${id}&score=${score}`, {
           method: "POST",
         });
         if (answer.ok) acknowledged.set(id, score);
-        if (score === 1000 * life + 20 && id === "a") node.process.kill("SIGKILL");
+        if (score === 1000 * generation + 20 && id === "a") node.process.kill("SIGKILL");
       }
     });
     await Promise.allSettled(writers);

@@ -7,7 +7,7 @@ import { createServer } from "node:net";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 
-import { type Finished, freshFolder, hearsay, onSharedRedis } from "../support/hearsay.ts";
+import { type Finished, tempDirectory, hearsay, onSharedRedis } from "../support/hearsay.ts";
 import { freshRun, redisUrl, startRedis } from "../support/redis.ts";
 
 /** Root may write everywhere, so that "permission denied" cannot be seen. */
@@ -54,39 +54,39 @@ describe("wrong usage: exit 2", () => {
     ["a missing fault plan", ["run", "--faults", "/no/plan"], /fault plan \/no\/plan/],
     ["no run name", ["status"], /missing required argument 'run'/],
   ])("%s", async ([, args, line]) => {
-    const done = await hearsay(args, { cwd: freshFolder() });
+    const done = await hearsay(args, { cwd: tempDirectory() });
     expect(done.code).toBe(2);
     expectOneLine(done, line);
   });
 
   test("a bad value in the environment names its variable", async () => {
-    const done = await hearsay(["run"], { cwd: freshFolder(), env: { HEARSAY_LOSS: "7" } });
+    const done = await hearsay(["run"], { cwd: tempDirectory(), env: { HEARSAY_LOSS: "7" } });
     expect(done.code).toBe(2);
     expectOneLine(done, /'7' from env 'HEARSAY_LOSS'.*from 0 to 1/);
   });
 
   test("a switch in the environment is on, off or refused", async () => {
     const quick = ["run", "--robots", "1", "--quiet-ms", "0", "--redis", redisUrl, "--dir"];
-    const on = await hearsay([...quick, freshFolder()], { env: { HEARSAY_JSON: "1" } });
+    const on = await hearsay([...quick, tempDirectory()], { env: { HEARSAY_JSON: "1" } });
     expect(JSON.parse(on.stdout)).toMatchObject({ robots: 1, claims: 1 });
-    const off = await hearsay([...quick, freshFolder()], { env: { HEARSAY_JSON: "0" } });
+    const off = await hearsay([...quick, tempDirectory()], { env: { HEARSAY_JSON: "0" } });
     expect(off.stdout).toMatch(/^run /);
-    const refused = await hearsay([...quick, freshFolder()], { env: { HEARSAY_JSON: "maybe" } });
+    const refused = await hearsay([...quick, tempDirectory()], { env: { HEARSAY_JSON: "maybe" } });
     expect(refused.code).toBe(2);
     expectOneLine(refused, /HEARSAY_JSON.*1, true, 0 or false: got "maybe"/);
   });
 
   test("a fault plan with a bad rule names the rule", async () => {
-    const folder = freshFolder();
-    const plan = join(folder, "plan.json");
+    const directory = tempDirectory();
+    const plan = join(directory, "plan.json");
     await writeFile(plan, JSON.stringify({ rules: [{ kind: "loss", rate: 3 }] }));
-    const done = await hearsay(["run", "--faults", plan], { cwd: folder });
+    const done = await hearsay(["run", "--faults", plan], { cwd: directory });
     expect(done.code).toBe(2);
     expectOneLine(done, /rules\[0\]\.rate must be a number from 0 to 1: got 3/);
   });
 
   test.skipIf(isRoot)("an unreadable file", async () => {
-    const file = join(freshFolder(), "secret");
+    const file = join(tempDirectory(), "secret");
     await writeFile(file, "secret");
     await chmod(file, 0);
     const done = await hearsay(["run", "--secret-file", file]);
@@ -97,23 +97,23 @@ describe("wrong usage: exit 2", () => {
 
 describe("what cannot be done: exit 1", () => {
   test("a run that this folder does not know is missing, not its Redis", async () => {
-    const done = await hearsay(["status", "nowhere"], { cwd: freshFolder() });
+    const done = await hearsay(["status", "nowhere"], { cwd: tempDirectory() });
     expectOneLine(done, /^hearsay: there is no run nowhere in /);
     expect(done.code).toBe(1);
   });
 
   test("Redis out of reach", async () => {
-    const folder = freshFolder();
-    const done = await hearsay(["run", "--redis", "redis://127.0.0.1:1"], { cwd: folder });
+    const directory = tempDirectory();
+    const done = await hearsay(["run", "--redis", "redis://127.0.0.1:1"], { cwd: directory });
     expect(done.code).toBe(1);
     expectOneLine(done, /cannot reach Redis at redis:\/\/127\.0\.0\.1:1: connection refused/);
-    expect(await readdir(folder)).toEqual([]);
+    expect(await readdir(directory)).toEqual([]);
   });
 
   test("a wrong password, which is not repeated", async () => {
     const { port } = await startRedis({ password: "right" });
     const url = `redis://:wrong-guess@127.0.0.1:${port}`;
-    const done = await hearsay(["run", "--redis", url], { cwd: freshFolder() });
+    const done = await hearsay(["run", "--redis", url], { cwd: tempDirectory() });
     expect(done.code).toBe(1);
     expectOneLine(done, /password/);
     expect(done.stderr).not.toMatch(/wrong-guess/);
@@ -143,24 +143,24 @@ describe("what cannot be done: exit 1", () => {
   });
 
   test("an output that cannot be written", async () => {
-    const folder = freshFolder();
+    const directory = tempDirectory();
     for (const [out, why] of [
-      [join(folder, "no/such/folder/x"), /its folder does not exist/],
-      [folder, /it is a folder/],
+      [join(directory, "no/such/folder/x"), /its folder does not exist/],
+      [directory, /it is a folder/],
       ["/dev/null", /it is not a regular file/],
     ] as const) {
-      const args = ["run", ...onSharedRedis(freshRun(), folder), "--out", out];
+      const args = ["run", ...onSharedRedis(freshRun(), directory), "--out", out];
       const done = await hearsay(args);
       expect(done.code).toBe(1);
       expectOneLine(done, why);
     }
-    expect(await readdir(folder)).toEqual([]);
+    expect(await readdir(directory)).toEqual([]);
   });
 
   test("a results folder that cannot be made", async () => {
-    const folder = freshFolder();
-    await writeFile(join(folder, "file"), "");
-    const args = ["run", "--redis", redisUrl, "--dir", join(folder, "file/runs")];
+    const directory = tempDirectory();
+    await writeFile(join(directory, "file"), "");
+    const args = ["run", "--redis", redisUrl, "--dir", join(directory, "file/runs")];
     for (const more of [[], ["--json"], ["--kill-every-ms", "20"]]) {
       const done = await hearsay([...args, ...more]);
       expect(done.code).toBe(1);
@@ -170,14 +170,14 @@ describe("what cannot be done: exit 1", () => {
 
   test("a run name in use, in Redis or on disk", async () => {
     const run = freshRun();
-    const folder = freshFolder();
+    const directory = tempDirectory();
     const quick = ["--robots", "2", "--quiet-ms", "0"];
-    const args = ["run", ...onSharedRedis(run, folder), ...quick];
+    const args = ["run", ...onSharedRedis(run, directory), ...quick];
     expect((await hearsay(args)).code).toBe(0);
     const onDisk = await hearsay(args);
     expect(onDisk.code).toBe(1);
     expectOneLine(onDisk, /cannot start because the run name is in use: .*choose another/);
-    const elsewhere = freshFolder();
+    const elsewhere = tempDirectory();
     const inRedis = await hearsay(["run", ...onSharedRedis(run, elsewhere), ...quick]);
     expect(inRedis.code).toBe(1);
     expectOneLine(inRedis, /run name is in use: .* is in Redis.*hearsay clean/);
@@ -185,7 +185,7 @@ describe("what cannot be done: exit 1", () => {
   });
 
   test("a run that is not there", async () => {
-    await mkdir(freshFolder(), { recursive: true });
+    await mkdir(tempDirectory(), { recursive: true });
     const done = await hearsay(["host", freshRun(), "--redis", redisUrl]);
     expect(done.code).toBe(1);
     expectOneLine(done, /there is no run/);

@@ -6,12 +6,12 @@
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import type { TestContext } from "vitest";
-import { freshFolder } from "./hearsay.ts";
+import { tempDirectory } from "./hearsay.ts";
 
 /** The files of a new certificate and its key. Skips the test without an openssl that can make one. */
 export function selfSigned(context: TestContext): { readonly cert: string; readonly key: string } {
-  const folder = freshFolder();
-  const [cert, key] = [join(folder, "cert.pem"), join(folder, "key.pem")];
+  const directory = tempDirectory();
+  const [cert, key] = [join(directory, "cert.pem"), join(directory, "key.pem")];
   const subject = ["-subj", "/CN=localhost", "-addext", "subjectAltName=IP:127.0.0.1"];
   const pair = ["req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "1"];
   try {

@@ -6,16 +6,16 @@
 import { ChatJournal } from "../../apps/chat/core/chat_journal.ts";
 import { eventKey } from "../../apps/chat/core/event.ts";
 
-const [folder = "", life = ""] = process.argv.slice(2);
+const [directory = "", generation = ""] = process.argv.slice(2);
 
-const journal = await ChatJournal.open(folder);
+const journal = await ChatJournal.open(directory);
 await Promise.all(
   ["ann", "bob", "carol"].map(async (name) => {
     for (let seq = 1; ; seq++) {
       const at = { seen: {}, orderMs: seq, wallMs: seq, signature: "" };
       const event = {
         kind: "message",
-        author: `${name}.${life}`,
+        author: `${name}.${generation}`,
         seq,
         text: `${seq}`,
         ...at,

@@ -89,15 +89,15 @@ export function resultOf({ stdout, stderr, code }: Finished): RunResult {
 }
 
 /** A folder that is removed at the end of the test. */
-export function freshFolder(): string {
-  const folder = mkdtempSync(join(tmpdir(), "hearsay-test-"));
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-  return folder;
+export function tempDirectory(): string {
+  const directory = mkdtempSync(join(tmpdir(), "hearsay-test-"));
+  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+  return directory;
 }
 
 /** Arguments that put a run on the shared Redis and its results into `folder`. */
-export function onSharedRedis(run: string, folder: string): string[] {
-  return ["--run", run, "--dir", folder, "--redis", redisUrl];
+export function onSharedRedis(run: string, directory: string): string[] {
+  return ["--run", run, "--dir", directory, "--redis", redisUrl];
 }
 
 /** Robot processes of `run` on this machine, by their settings in /proc; Linux only. */

@@ -26,23 +26,26 @@ export interface Ran {
 
 /** Makes the package, packs it as `npm publish` would, and returns the file, which the caller removes. */
 export async function packed(): Promise<string> {
-  const folder = mkdtempSync(join(tmpdir(), "hearsay-package-"));
-  const source = join(folder, "package");
+  const directory = mkdtempSync(join(tmpdir(), "hearsay-package-"));
+  const source = join(directory, "package");
   const run = promisify(execFile);
   await run(process.execPath, [join(ROOT, "tools/package.ts"), source]);
-  const { stdout } = await run("npm", ["pack", source, "--json"], { cwd: folder, env: ownEnv() });
+  const { stdout } = await run("npm", ["pack", source, "--json"], {
+    cwd: directory,
+    env: ownEnv(),
+  });
   rmSync(source, { recursive: true });
   const [{ filename }] = JSON.parse(stdout) as [{ filename: string }];
-  return join(folder, filename);
+  return join(directory, filename);
 }
 
 export class Stranger {
-  readonly folder: string;
+  readonly directory: string;
   /** Where `node` is. */
   readonly #bin: string;
 
-  private constructor(folder: string, bin: string = dirname(process.execPath)) {
-    this.folder = folder;
+  private constructor(directory: string, bin: string = dirname(process.execPath)) {
+    this.directory = directory;
     this.#bin = bin;
   }
 
@@ -63,19 +66,19 @@ export class Stranger {
    * @param bin A folder with another `node`.
    */
   fresh(bin?: string): Stranger {
-    const folder = mkdtempSync(join(this.folder, "work-"));
-    onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-    return new Stranger(folder, bin);
+    const directory = mkdtempSync(join(this.directory, "work-"));
+    onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+    return new Stranger(directory, bin);
   }
 
   write(path: string, text: string): void {
-    mkdirSync(dirname(join(this.folder, path)), { recursive: true });
-    writeFileSync(join(this.folder, path), text);
+    mkdirSync(dirname(join(this.directory, path)), { recursive: true });
+    writeFileSync(join(this.directory, path), text);
   }
 
   /** Runs a program; rejects when it cannot be started, and not for its exit code. */
   async run(command: string, ...args: string[]): Promise<Ran> {
-    const options = { cwd: this.folder, env: ownEnv(this.#bin), timeout: RUN_MS_MAX };
+    const options = { cwd: this.directory, env: ownEnv(this.#bin), timeout: RUN_MS_MAX };
     try {
       const { stdout, stderr } = await promisify(execFile)(command, args, options);
       return { code: 0, stdout, stderr };
@@ -88,7 +91,7 @@ export class Stranger {
 
   /** Starts `node ARGS`, which is killed when the test finishes; returns what it has printed so far. */
   start(args: readonly string[], env: Record<string, string> = {}): () => string {
-    const options = { cwd: this.folder, env: { ...ownEnv(this.#bin), ...env } };
+    const options = { cwd: this.directory, env: { ...ownEnv(this.#bin), ...env } };
     const child = spawn(join(this.#bin, "node"), args, options);
     onTestFinished(() => void child.kill("SIGKILL"));
     let printed = "";
@@ -99,13 +102,13 @@ export class Stranger {
 
   /** What is installed, bytes. */
   get installedBytes(): number {
-    const paths = globSync("node_modules/**/*", { cwd: this.folder });
-    const files = paths.map((path) => statSync(join(this.folder, path)));
+    const paths = globSync("node_modules/**/*", { cwd: this.directory });
+    const files = paths.map((path) => statSync(join(this.directory, path)));
     return files.reduce((sum, file) => sum + (file.isFile() ? file.size : 0), 0);
   }
 
   remove(): void {
-    rmSync(this.folder, { recursive: true, force: true });
+    rmSync(this.directory, { recursive: true, force: true });
   }
 }
 

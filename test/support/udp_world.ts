@@ -31,7 +31,7 @@ export interface Inhabitant {
 
 export interface JoinOptions {
   /** @default "1" */
-  readonly life?: string;
+  readonly generation?: string;
   /** The first seals. @default none */
   readonly keys?: readonly Uint8Array[];
   readonly retry?: RetryOptions;
@@ -56,16 +56,16 @@ export class UdpWorld {
 
   /** Begins a life; the one before it hears nothing any more. */
   join(name: string, options: JoinOptions = {}): Inhabitant {
-    const { life = "1", retry } = options;
+    const { generation = "1", retry } = options;
     const keys = new Keyring(options.keys);
     this.#inhabitants.get(name)?.endpoint.close();
     const id = robotId(name);
-    const random = seededRandom(`${this.#seed}:${name}:${life}`);
+    const random = seededRandom(`${this.#seed}:${name}:${generation}`);
     const { timers } = this;
     const medium = new FaultyTransport({
       inner: this.#air(id),
       plan: this.#plan,
-      seed: `${this.#seed}:${name}:${life}`,
+      seed: `${this.#seed}:${name}:${generation}`,
       sharedSeed: this.#seed,
       timers,
       startedAtMs: 0,
@@ -74,8 +74,8 @@ export class UdpWorld {
     const met: PeerInfo[] = [];
     const endpoint = new Endpoint({
       self: id,
-      life,
-      surroundings: {
+      generation,
+      environment: {
         nowMs: () => timers.nowMs(),
         after: (delayMs, action) => timers.after(delayMs, action),
         random,

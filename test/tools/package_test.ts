@@ -78,7 +78,7 @@ async function complaints(work: Stranger, code: string, ...flags: string[]): Pro
 describe.each(["of these tests", ...NODES])("on the Node %s", (version) => {
   const fresh = (): Stranger =>
     NODES.includes(version)
-      ? stranger.fresh(join(runtimes.folder, `node_modules/node-${version}/bin`))
+      ? stranger.fresh(join(runtimes.directory, `node_modules/node-${version}/bin`))
       : stranger.fresh();
 
   it.each(programs)("docs/library.md: %s", async (code) => {
@@ -96,7 +96,7 @@ describe.each(["of these tests", ...NODES])("on the Node %s", (version) => {
       expect(stdout).toMatch(/^VALID /);
       expect(code).toBe(0);
     }
-    const command = join(stranger.folder, "node_modules/.bin/hearsay");
+    const command = join(stranger.directory, "node_modules/.bin/hearsay");
     const served = work.start([command, "serve", "--port", "0"]);
     await eventually(() => served().includes("\n"));
     const page = await fetch(/http\S+/.exec(served())![0]);
@@ -132,7 +132,7 @@ describe.each(["of these tests", ...NODES])("on the Node %s", (version) => {
 
 describe.each(Object.entries(RUNTIMES))("on %s", (name, args) => {
   it.each(programs)("docs/library.md: %s", async (code) => {
-    const runtime = join(runtimes.folder, "node_modules/.bin", name);
+    const runtime = join(runtimes.directory, "node_modules/.bin", name);
     expect(await outputOf(code, stranger.fresh(), runtime, ...args)).toBe(plain(printsOf(code)));
   });
 });
@@ -143,7 +143,7 @@ it.each(["votes.js", "redis_votes.js"])(
     const work = stranger.fresh();
     const page = readFileSync(join(ROOT, "docs/library.md"), "utf8");
     const code = blocksOf(page, ["js"]).find((each) => nameOf(each) === name)!;
-    work.write(name, code.replaceAll("votes:inbox", `${work.folder}:inbox`));
+    work.write(name, code.replaceAll("votes:inbox", `${work.directory}:inbox`));
     const lines = blocksOf(page, ["sh"]).find((each) => each.startsWith(`node ${name}`))!;
     const [first, second] = await freePorts(2);
     const votes = lines
@@ -170,7 +170,7 @@ describe("types, for strict programs that check those of packages, too", () => {
     const work = stranger.fresh();
     work.write("node_modules/.keep", "");
     for (const name of ["@types", "undici-types"])
-      symlinkSync(join(ROOT, "node_modules", name), join(work.folder, "node_modules", name));
+      symlinkSync(join(ROOT, "node_modules", name), join(work.directory, "node_modules", name));
     const code = `import type { NodeProgram } from "hearsay/node";
       import { DEFAULT_SCENARIO, simulateSystem } from "hearsay/simulation";
       export { RedisStreamsTransport } from "hearsay/redis";
@@ -191,7 +191,7 @@ describe("types, for strict programs that check those of packages, too", () => {
 });
 
 it("runs the examples that an editor shows", async () => {
-  const installed = join(stranger.folder, "node_modules/hearsay");
+  const installed = join(stranger.directory, "node_modules/hearsay");
   const examples = PUBLIC_MODULES.flatMap((module) => {
     const path = join(installed, module.replace(/ts$/, "d.ts"));
     return examplesOf(path, readFileSync(path, "utf8"));

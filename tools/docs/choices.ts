@@ -18,7 +18,7 @@ import { pageCommand } from "./page_command.ts";
 const ABOUT =
   "Measures what unbatched and batched broadcasts and logs cost in virtual time, for docs/glomers.md.";
 
-await pageCommand("choices", ABOUT, async (quick, folder) => {
+await pageCommand("choices", ABOUT, async (quick, directory) => {
   const choices = quick ? 2 : Infinity;
   const broadcasts: BroadcastLine[] = [];
   for (const choice of BROADCASTINGS.slice(0, choices)) {
@@ -30,6 +30,6 @@ await pageCommand("choices", ABOUT, async (quick, folder) => {
     process.stderr.write(`${choice.program} ${choice.args.join(" ")}, ${choice.periodMs} ms\n`);
     logs.push(await logLine(choice));
   }
-  folder?.write("glomers.svg", choicesChart(broadcasts));
-  folder?.update("glomers.md", (page) => withChoices(page, broadcasts, logs));
+  directory?.write("glomers.svg", choicesChart(broadcasts));
+  directory?.update("glomers.md", (page) => withChoices(page, broadcasts, logs));
 });

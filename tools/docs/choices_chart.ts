@@ -44,7 +44,7 @@ const TARGETS: readonly Target[] = [
 export function choicesChart(lines: readonly BroadcastLine[]): string {
   return plotSvg({
     title: "Ways to broadcast to 25 nodes: messages an operation against latency",
-    colours: KINDS,
+    colors: KINDS,
     styles: STYLES,
     panels: [
       panel(lines, "median, ms until everywhere", "medianMs"),
@@ -59,18 +59,18 @@ function panel(
   figure: "medianMs" | "maxMs",
 ): Panel {
   const drawn = (style: Style, delivery: "maelstrom" | "exact"): Series[] =>
-    [0, 1, 2].map((colour) => ({
-      colour,
+    [0, 1, 2].map((color) => ({
+      color,
       style,
       points: lines
-        .filter(({ choice }) => kindOf(choice.how) === colour)
+        .filter(({ choice }) => kindOf(choice.how) === color)
         .map((line) => [line.messages, line[delivery][figure]] as const),
     }));
   const targets = TARGETS.map((target, i): Series => {
     const most = target[figure];
     const { messages } = target;
     return {
-      colour: 3 + i,
+      color: 3 + i,
       style: "dashed",
       // All that is below and to the left of it reaches the target.
       points: [

@@ -13,13 +13,13 @@ import { runTrials, trialKey } from "./theory_trials.ts";
 const ABOUT =
   "Measures how fast a rumour spreads among robots and what it costs, for docs/theory.md.";
 
-await pageCommand("experiments", ABOUT, (quick, folder) => {
+await pageCommand("experiments", ABOUT, (quick, directory) => {
   const plan = quick ? QUICK_PLAN : FULL_PLAN;
   const findings = runTrials(trialsOf(plan), (trial, { rounds, payloads }) => {
     const found = `${rounds.toFixed(1)} rounds, ${payloads.toFixed(2)} messages with words a robot`;
     process.stderr.write(`${trialKey(trial)}: ${found}\n`);
   });
   process.stdout.write(`${tablesOf(plan, findings)}\n`);
-  for (const [name, svg] of chartFiles(plan, findings)) folder?.write(name, svg);
-  folder?.update("theory.md", (page) => withTables(page, plan, findings));
+  for (const [name, svg] of chartFiles(plan, findings)) directory?.write(name, svg);
+  directory?.update("theory.md", (page) => withTables(page, plan, findings));
 });

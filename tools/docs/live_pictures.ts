@@ -28,11 +28,15 @@ const SETTLED_MS = 1500;
 const READABLE_MS = 700;
 
 /** Cuts a real run and kills a robot of it, by the buttons of its page. */
-export async function pictureRun(browser: Chromium, folder: string, path: string): Promise<void> {
+export async function pictureRun(
+  browser: Chromium,
+  directory: string,
+  path: string,
+): Promise<void> {
   const flags =
     "run --run demo --seed 4 --loss 0.1 --delay-ms 40 --quiet-ms 60000 --json --control";
   const env = { ...process.env, HEARSAY_REDIS_PRIVATE: "1" };
-  const run = spawn(process.execPath, [HEARSAY, ...flags.split(" "), "--dir", folder], { env });
+  const run = spawn(process.execPath, [HEARSAY, ...flags.split(" "), "--dir", directory], { env });
   let said = "";
   run.stderr.on("data", (data: Buffer) => (said += data.toString()));
   try {
@@ -50,12 +54,12 @@ export async function pictureRun(browser: Chromium, folder: string, path: string
   } finally {
     run.kill("SIGINT");
     await new Promise((ended) => run.once("close", ended));
-    rmSync(join(folder, "demo"), { recursive: true, force: true });
+    rmSync(join(directory, "demo"), { recursive: true, force: true });
   }
 }
 
 /** A mesh of which nothing is heard, then no more, and whose page loses its server. */
-export async function pictureSilence(browser: Chromium, folder: string): Promise<void> {
+export async function pictureSilence(browser: Chromium, directory: string): Promise<void> {
   const feed = new LiveFeed();
   const startedAtMs = monotonicNowMs();
   const facts = { endS: 0, services: [], faults: [] };
@@ -73,7 +77,7 @@ export async function pictureSilence(browser: Chromium, folder: string): Promise
   });
   const take = async (name: string, status: string): Promise<void> => {
     await says(page, "#status", status);
-    await page.screenshot({ path: join(folder, `watch-${name}.png`) });
+    await page.screenshot({ path: join(directory, `watch-${name}.png`) });
   };
   await page.goto(server.url);
   await take("empty", "Waiting");

@@ -9,21 +9,21 @@ import { parseArgs } from "node:util";
 
 const DOCS = join(import.meta.dirname, "../../docs");
 
-export class PageFolder {
-  readonly #folder: string;
+export class PageDirectory {
+  readonly #directory: string;
 
-  constructor(folder: string) {
-    this.#folder = folder;
-    mkdirSync(folder, { recursive: true });
+  constructor(directory: string) {
+    this.#directory = directory;
+    mkdirSync(directory, { recursive: true });
   }
 
   write(name: string, content: string): void {
-    writeFileSync(join(this.#folder, name), content);
+    writeFileSync(join(this.#directory, name), content);
   }
 
   /** Changes a page, or the one of docs/ where there is none yet. */
   update(name: string, change: (page: string) => string): void {
-    const page = join(this.#folder, name);
+    const page = join(this.#directory, name);
     const before = existsSync(page) ? page : join(DOCS, name);
     this.write(name, change(readFileSync(before, "utf8")));
   }
@@ -38,7 +38,7 @@ export class PageFolder {
 export async function pageCommand(
   name: string,
   about: string,
-  measure: (quick: boolean, folder: PageFolder | undefined) => void | Promise<void>,
+  measure: (quick: boolean, directory: PageDirectory | undefined) => void | Promise<void>,
 ): Promise<void> {
   process.exitCode = 2;
   try {
@@ -56,8 +56,8 @@ It takes some minutes; the same files come out every time.
   --out FOLDER   writes there and not into docs/
 `);
     } else {
-      const folder = out ?? (quick ? undefined : DOCS);
-      await measure(quick, folder === undefined ? undefined : new PageFolder(folder));
+      const directory = out ?? (quick ? undefined : DOCS);
+      await measure(quick, directory === undefined ? undefined : new PageDirectory(directory));
     }
     process.exitCode = 0;
   } catch (error) {

@@ -30,10 +30,10 @@ const WIDTH = 1200;
 const DOCS = join(import.meta.dirname, "../../docs");
 const PLAYGROUND = pathToFileURL(join(DOCS, "playground.html")).href;
 
-const folder = mkdtempSync(join(tmpdir(), "hearsay-pictures-"));
+const directory = mkdtempSync(join(tmpdir(), "hearsay-pictures-"));
 const browser = await startChromium();
 try {
-  const report = join(folder, "report.html");
+  const report = join(directory, "report.html");
   const flags = ["--words", "16", "--loss", "0.2", "--delay-ms", "10", "--seed", "4"];
   const hearsay = join(import.meta.dirname, "../../bin/hearsay.mjs");
   execFileSync(process.execPath, [hearsay, "sim", ...flags, "--report", report]);
@@ -65,11 +65,11 @@ try {
     await page.evaluate("new Promise((drawn) => requestAnimationFrame(() => setTimeout(drawn)))");
     await page.screenshot({ path: join(DOCS, file) });
   }
-  await pictureRun(browser, folder, join(DOCS, "watch.png"));
+  await pictureRun(browser, directory, join(DOCS, "watch.png"));
   await pictureSilence(browser, DOCS);
   await pictureChat(browser, join(DOCS, "chat-page.png"));
   await pictureOfScores(browser);
 } finally {
   await browser.close();
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(directory, { recursive: true, force: true });
 }

@@ -20,7 +20,7 @@ export type Style = "line" | "dashed" | "dots" | "rings";
 
 export interface Series {
   /** Index into {@linkcode Chart.colours}. */
-  readonly colour: number;
+  readonly color: number;
   readonly style: Style;
   readonly points: readonly (readonly [x: number, y: number])[];
 }
@@ -36,7 +36,7 @@ export interface Chart {
   /** For screen readers. */
   readonly title: string;
   /** The legend of the colors, at most eight. */
-  readonly colours: readonly string[];
+  readonly colors: readonly string[];
   /** The legend of the styles. */
   readonly styles: readonly (readonly [Style, string])[];
   readonly panels: readonly Panel[];
@@ -59,42 +59,42 @@ interface Theme {
   readonly text: string;
   readonly grid: string;
   readonly page: string;
-  readonly colours: readonly string[];
+  readonly colors: readonly string[];
 }
 
 const LIGHT: Theme = {
   text: "#1f2328",
   grid: "#d1d9e0",
   page: "#ffffff",
-  colours: ["#bc4c00", "#0969da", "#1a7f37", "#8250df", "#bf3989", "#9a6700", "#57606a", "#cf222e"],
+  colors: ["#bc4c00", "#0969da", "#1a7f37", "#8250df", "#bf3989", "#9a6700", "#57606a", "#cf222e"],
 };
 
 const DARK: Theme = {
   text: "#e6edf3",
   grid: "#30363d",
   page: "#0d1117",
-  colours: ["#f0883e", "#58a6ff", "#3fb950", "#bc8cff", "#f778ba", "#d29922", "#8b949e", "#ff7b72"],
+  colors: ["#f0883e", "#58a6ff", "#3fb950", "#bc8cff", "#f778ba", "#d29922", "#8b949e", "#ff7b72"],
 };
 
 /**
  * Plain rules, because not every renderer supports variables. The last color is that of the text.
  */
-function cssOf({ text, grid, page, colours }: Theme, count: number): string {
-  const paints = [...colours.slice(0, count), text].map(
+function cssOf({ text, grid, page, colors }: Theme, count: number): string {
+  const paints = [...colors.slice(0, count), text].map(
     (paint, i) => `.s${i}{stroke:${paint}}.f${i}{fill:${paint}}`,
   );
   return `text{fill:${text}}.grid{stroke:${grid}}.page,.rings{fill:${page}}${paints.join("")}`;
 }
 
 /** @param colours How many colours of series there are. */
-function styleSheet(colours: number): string {
+function styleSheet(colors: number): string {
   return `text{font:12px system-ui,-apple-system,"Segoe UI",Helvetica,Arial,sans-serif}.title{font-weight:600}
 .line,.dashed,.rings{stroke-width:1.8}.line,.dashed{fill:none;stroke-linejoin:round}.dashed{stroke-dasharray:5 4}
-${cssOf(LIGHT, colours)}
-@media(prefers-color-scheme:dark){${cssOf(DARK, colours)}}`;
+${cssOf(LIGHT, colors)}
+@media(prefers-color-scheme:dark){${cssOf(DARK, colors)}}`;
 }
 
-export function plotSvg({ title, colours, styles, panels }: Chart): string {
+export function plotSvg({ title, colors, styles, panels }: Chart): string {
   const width = panels.length * PANEL_WIDTH;
   const height = PANEL_HEIGHT + LEGEND_HEIGHT;
   const body = panels.map(
@@ -104,17 +104,17 @@ ${panelOf(panel)}
   );
   return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${height}" width="${width}" height="${height}" role="img" aria-label="${escapeXml(title)}">
 <style>
-${styleSheet(colours.length)}
+${styleSheet(colors.length)}
 </style>
 <rect class="page" width="${width}" height="${height}"/>
 ${body.join("\n")}
 <g transform="translate(${LEFT} ${PANEL_HEIGHT + 12})">
 ${legendOf(
-  colours.map((name, colour) => [symbol("line", colour), name]),
+  colors.map((name, color) => [symbol("line", color), name]),
   0,
 )}
 ${legendOf(
-  styles.map(([style, meaning]) => [symbol(style, colours.length), meaning]),
+  styles.map(([style, meaning]) => [symbol(style, colors.length), meaning]),
   LEGEND_LINE,
 )}
 </g>
@@ -146,29 +146,29 @@ function panelOf({ title, x, y, series }: Panel): string {
 }
 
 function drawn(
-  { style, colour, points }: Series,
+  { style, color, points }: Series,
   toX: (value: number) => number,
   toY: (value: number) => number,
 ): string {
   const places = points.map(([x, y]) => [written(toX(x)), written(toY(y))] as const);
   if (style === "line" || style === "dashed") {
     const path = places.map(([x, y], i) => `${i === 0 ? "M" : "L"}${x} ${y}`).join("");
-    return `<path class="${style} s${colour}" d="${path}"/>`;
+    return `<path class="${style} s${color}" d="${path}"/>`;
   }
-  return places.map(([x, y]) => mark(style, x, y, colour)).join("");
+  return places.map(([x, y]) => mark(style, x, y, color)).join("");
 }
 
-function mark(style: "dots" | "rings", x: string, y: string, colour: number): string {
+function mark(style: "dots" | "rings", x: string, y: string, color: number): string {
   return style === "dots"
-    ? `<circle class="f${colour}" cx="${x}" cy="${y}" r="3.5"/>`
-    : `<circle class="rings s${colour}" cx="${x}" cy="${y}" r="4"/>`;
+    ? `<circle class="f${color}" cx="${x}" cy="${y}" r="3.5"/>`
+    : `<circle class="rings s${color}" cx="${x}" cy="${y}" r="4"/>`;
 }
 
-function symbol(style: Style, colour: number): string {
+function symbol(style: Style, color: number): string {
   if (style === "line" || style === "dashed") {
-    return `<path class="${style} s${colour}" d="M0 0H26"/>`;
+    return `<path class="${style} s${color}" d="M0 0H26"/>`;
   }
-  return mark(style, "13", "0", colour);
+  return mark(style, "13", "0", color);
 }
 
 function legendOf(

@@ -19,10 +19,10 @@ import {
 const ABOUT = `Measures how many bytes and round trips two replicas need until neither lacks anything, with every
 strategy, for docs/reconciliation.md.`;
 
-await pageCommand("reconciliation", ABOUT, (quick, folder) => {
+await pageCommand("reconciliation", ABOUT, (quick, directory) => {
   const plan = quick ? QUICK_PLAN : FULL_PLAN;
   const findings = [...reconciliationFindings(plan, (step) => process.stderr.write(`${step}\n`))];
   process.stdout.write(`${reconciliationTables(findings)}\n`);
-  folder?.write("reconciliation.svg", reconciliationChart(findings));
-  folder?.update("reconciliation.md", (page) => withReconciliationTables(page, findings));
+  directory?.write("reconciliation.svg", reconciliationChart(findings));
+  directory?.update("reconciliation.md", (page) => withReconciliationTables(page, findings));
 });

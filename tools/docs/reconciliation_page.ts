@@ -20,7 +20,7 @@ export function reconciliationChart(findings: readonly Finding[]): string {
   const most = Math.max(...findings.map(({ differences }) => differences));
   return plotSvg({
     title: "Bytes besides the missing entries, against how many entries differ, for every strategy",
-    colours: [...STRATEGY_NAMES.map(inWords), `floor: ${FLOOR_BYTES_EACH} bytes a difference`],
+    colors: [...STRATEGY_NAMES.map(inWords), `floor: ${FLOOR_BYTES_EACH} bytes a difference`],
     styles: [
       ["line", "all bytes but the missing entries themselves"],
       ["rings", "auto, which lies upon what it chose"],
@@ -35,7 +35,7 @@ export function reconciliationChart(findings: readonly Finding[]): string {
           // The last one is drawn on top.
           ...STRATEGY_NAMES.toReversed().flatMap((strategy) => course(findings, entries, strategy)),
           {
-            colour: FLOOR,
+            color: FLOOR,
             style: "dashed",
             points: [DIFFERENCES_MIN, largest].map((d) => [d, d * FLOOR_BYTES_EACH] as const),
           },
@@ -80,17 +80,17 @@ function tableOf(
 }
 
 function course(findings: readonly Finding[], entries: number, strategy: StrategyName): Series[] {
-  const colour = STRATEGY_NAMES.indexOf(strategy);
+  const color = STRATEGY_NAMES.indexOf(strategy);
   const points = differencesOf(findings, entries)
     .filter((differences) => differences >= DIFFERENCES_MIN)
     .map((differences) => {
       const { overheadBytes } = findingOf(findings, entries, differences, strategy);
       return [differences, Math.max(BYTES_MIN, overheadBytes)] as const;
     });
-  if (strategy === "auto") return [{ colour, style: "rings", points }];
+  if (strategy === "auto") return [{ color, style: "rings", points }];
   return [
-    { colour, style: "line", points },
-    { colour, style: "dots", points },
+    { color, style: "line", points },
+    { color, style: "dots", points },
   ];
 }
 

@@ -41,11 +41,11 @@ interface Snapshot {
 async function main(): Promise<number> {
   const problem = noPseudoTerminal();
   if (problem !== undefined) return complain(`cannot record a run: ${problem}`);
-  const folder = mkdtempSync(join(tmpdir(), "hearsay-record-"));
+  const directory = mkdtempSync(join(tmpdir(), "hearsay-record-"));
   try {
     const command = [process.execPath, join(ROOT, "bin/hearsay.mjs"), ...ARGUMENTS];
     const env = { HEARSAY_REDIS_PRIVATE: "1" };
-    const terminal = inTerminal(command, { columns: COLUMNS, rows: ROWS, cwd: folder, env });
+    const terminal = inTerminal(command, { columns: COLUMNS, rows: ROWS, cwd: directory, env });
     const code = await terminal.ended;
     if (code !== 0) return complain(`cannot use the run: it ended with exit code ${code}`);
     const snapshots = watch(terminal);
@@ -59,7 +59,7 @@ async function main(): Promise<number> {
     );
     return 0;
   } finally {
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(directory, { recursive: true, force: true });
   }
 }
 

@@ -19,7 +19,7 @@ export const THEME = {
   track: "#21262d",
 };
 
-const COLOURS: Record<string, string> = {
+const COLORS: Record<string, string> = {
   "2": THEME.dim,
   "31": "#ff7b72",
   "32": "#3fb950",
@@ -33,8 +33,8 @@ const COLOURS: Record<string, string> = {
 /** SVG attributes for text in an SGR style such as `36` or `1;32`. */
 export function attributesOf(style: string): string {
   const codes = style.split(";");
-  const colour = codes.map((code) => COLOURS[code]).find((found) => found !== undefined);
+  const color = codes.map((code) => COLORS[code]).find((found) => found !== undefined);
   const bold = codes.includes("1");
-  const fill = colour ?? (bold ? THEME.bold : undefined);
+  const fill = color ?? (bold ? THEME.bold : undefined);
   return `${fill === undefined ? "" : ` fill="${fill}"`}${bold ? ' font-weight="600"' : ""}`;
 }

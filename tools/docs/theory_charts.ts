@@ -44,14 +44,14 @@ function roundsChart(plan: Plan, findings: Findings): Chart {
     title,
     x: robotsAxis(plan),
     y: axis("rounds until everybody knows", max, max / 6),
-    series: EXCHANGES.flatMap((exchange, colour) => [
-      overRobots(plan, colour, "line", (robots) => courseOf(robots, exchange, loss).rounds),
-      ...points(plan, findings, colour, exchange, loss, "rounds"),
+    series: EXCHANGES.flatMap((exchange, color) => [
+      overRobots(plan, color, "line", (robots) => courseOf(robots, exchange, loss).rounds),
+      ...points(plan, findings, color, exchange, loss, "rounds"),
     ]),
   });
   return {
     title: "Rounds until everybody knows a rumour, against the number of robots: theory and ours",
-    colours: EXCHANGES,
+    colors: EXCHANGES,
     styles: STYLES,
     panels: [
       panel("no loss", NO_LOSS, 60),
@@ -66,7 +66,7 @@ function lossChart(plan: Plan, findings: Findings): Chart {
     title,
     x: { ...axis("loss", 0.5, 0.1), text: (tick) => `${Math.round(tick * 100)} %` },
     y: axis(`rounds, ${robots.toLocaleString("en")} robots`, max, max / 6),
-    series: EXCHANGES.flatMap((exchange, colour): Series[] => {
+    series: EXCHANGES.flatMap((exchange, color): Series[] => {
       const line = Array.from({ length: LOSS_STEPS + 1 }, (_, i) => {
         const loss = (i / LOSS_STEPS) * LOSS_RATES.at(-1)!;
         return [loss, courseOf(robots, exchange, { loss, lossOf }).rounds] as const;
@@ -77,15 +77,15 @@ function lossChart(plan: Plan, findings: Findings): Chart {
           return [loss, found(findings, trial).rounds];
         });
       return [
-        { colour, style: "line", points: line },
-        { colour, style: "dots", points: measured("rounds") },
-        { colour, style: "rings", points: measured("robots") },
+        { color, style: "line", points: line },
+        { color, style: "dots", points: measured("rounds") },
+        { color, style: "rings", points: measured("robots") },
       ];
     }),
   });
   return {
     title: "Rounds until everybody knows a rumour, against loss: theory and ours",
-    colours: EXCHANGES,
+    colors: EXCHANGES,
     styles: STYLES,
     panels: [
       panel("messages with words are lost", "updates", 60),
@@ -105,15 +105,15 @@ function payloadChart(plan: Plan, findings: Findings): Chart {
       ticks: [1, 2, 4, 8, 16, 32],
       scale: "log",
     },
-    series: EXCHANGES.flatMap((exchange, colour) => [
-      overRobots(plan, colour, "dashed", (robots) => classicPayloads(robots, exchange, loss.loss)),
-      overRobots(plan, colour, "line", (robots) => courseOf(robots, exchange, loss).payloads),
-      ...points(plan, findings, colour, exchange, loss, "payloads"),
+    series: EXCHANGES.flatMap((exchange, color) => [
+      overRobots(plan, color, "dashed", (robots) => classicPayloads(robots, exchange, loss.loss)),
+      overRobots(plan, color, "line", (robots) => courseOf(robots, exchange, loss).payloads),
+      ...points(plan, findings, color, exchange, loss, "payloads"),
     ]),
   });
   return {
     title: "Messages that carry the rumour, for each robot: the classic protocols and ours",
-    colours: EXCHANGES,
+    colors: EXCHANGES,
     styles: [["dashed", "classic protocol"], ...STYLES],
     panels: [panel("no loss", NO_LOSS), panel("30 % of messages with words lost", UPDATES_LOST)],
   };
@@ -122,13 +122,13 @@ function payloadChart(plan: Plan, findings: Findings): Chart {
 function points(
   plan: Plan,
   findings: Findings,
-  colour: number,
+  color: number,
   exchange: Exchange,
   loss: Loss,
   figure: Figure,
 ): Series[] {
   return (["rounds", "robots"] as const).map((world) => ({
-    colour,
+    color,
     style: world === "rounds" ? "dots" : "rings",
     points: [...plan[world].keys()].map((robots) => {
       return [robots, found(findings, oneRumour(world, robots, exchange, loss))[figure]];
@@ -142,7 +142,7 @@ function found(findings: Findings, trial: Trial): Measured {
 
 function overRobots(
   plan: Plan,
-  colour: number,
+  color: number,
   style: "line" | "dashed",
   of: (robots: number) => number,
 ): Series {
@@ -152,7 +152,7 @@ function overRobots(
     const robots = Math.round(10 ** (from + i / POINTS_A_DECADE));
     return [robots, of(robots)] as const;
   });
-  return { colour, style, points: line };
+  return { color, style, points: line };
 }
 
 function robotsAxis(plan: Plan): Axis {

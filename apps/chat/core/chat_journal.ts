@@ -38,8 +38,8 @@ export class ChatJournal {
   }
 
   /** @throws UserError when the folder is not writable or in use, or the journal is damaged. */
-  static async open(folder: string): Promise<ChatJournal> {
-    return new ChatJournal(await openJournal(folder, NAME));
+  static async open(directory: string): Promise<ChatJournal> {
+    return new ChatJournal(await openJournal(directory, NAME));
   }
 
   /** The events of earlier processes, in the order in which they came. Read them once, before the first append. */
@@ -67,14 +67,14 @@ export class ChatJournal {
  *
  * @throws UserError when there is no journal, or a damaged one.
  */
-export function* readJournal(folder: string): Generator<ChatEvent, void> {
-  if (!existsSync(join(folder, NAME))) {
+export function* readJournal(directory: string): Generator<ChatEvent, void> {
+  if (!existsSync(join(directory, NAME))) {
     const rule = "it must be the folder of a chat";
     throw new UserError(
-      `cannot read ${folder} because ${rule}: it has no file ${JSON.stringify(NAME)}`,
+      `cannot read ${directory} because ${rule}: it has no file ${JSON.stringify(NAME)}`,
     );
   }
-  yield* eventsOf(new FileDisk(folder).records(NAME));
+  yield* eventsOf(new FileDisk(directory).records(NAME));
 }
 
 export function encodeRecord(event: ChatEvent): Uint8Array {

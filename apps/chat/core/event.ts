@@ -17,7 +17,7 @@ export const TIME_MS_MAX = 9e12;
 /** What all events have. */
 type Told = {
   /**
-   * One life of a participant: {@linkcode lifeName} of the public key (Ed25519, base64url) and the number of the life.
+   * One life of a participant: {@linkcode generationName} of the public key (Ed25519, base64url) and the number of the life.
    * So a participant that returns without its memory uses no number twice; `nodeOf` gives the participant.
    */
   readonly author: string;

@@ -18,7 +18,7 @@
 import type { Fields } from "../../../robots/node/message.ts";
 import type { Cancel, Node } from "../../../robots/node/node.ts";
 import { Elements } from "./elements.ts";
-import { Neighbour } from "./neighbour.ts";
+import { Neighbor } from "./neighbour.ts";
 import { optionsOf, wholeNumber } from "../../../robots/node/options.ts";
 
 const OPTIONS = {
@@ -34,14 +34,14 @@ const TOPOLOGY_MS_MAX = 1000;
 export default (node: Node): void => {
   const { "batch-ms": batchMs } = optionsOf(node.args, OPTIONS);
   const elements = new Elements(node.disk);
-  const neighbours = new Map<string, Neighbour>();
+  const neighbors = new Map<string, Neighbor>();
   let timer: Cancel | undefined;
   let hasTopology = false;
 
   const send = (): void => {
     timer = undefined;
-    for (const [name, neighbour] of neighbours) {
-      const news = neighbour.due(node.now());
+    for (const [name, neighbor] of neighbors) {
+      const news = neighbor.due(node.now());
       if (news.length > 0) node.send(name, { type: "tell", news });
     }
   };
@@ -50,22 +50,22 @@ export default (node: Node): void => {
     const fresh = elements.add(news);
     if (fresh.length === 0) return;
     elements.save();
-    for (const [name, neighbour] of neighbours) if (name !== from) neighbour.owe(fresh);
+    for (const [name, neighbor] of neighbors) if (name !== from) neighbor.owe(fresh);
     if (batchMs === 0) send();
     else timer ??= node.after(batchMs, send);
   };
 
   const meet = (names: readonly string[]): void => {
     for (const name of names) {
-      if (neighbours.has(name) || name === node.id) continue;
-      const neighbour = new Neighbour();
-      neighbour.owe(elements.list);
-      neighbours.set(name, neighbour);
+      if (neighbors.has(name) || name === node.id) continue;
+      const neighbor = new Neighbor();
+      neighbor.owe(elements.list);
+      neighbors.set(name, neighbor);
     }
   };
 
   node.on("topology", ({ body: { topology } }) => {
-    meet(neighboursIn(topology, node));
+    meet(neighborsIn(topology, node));
     hasTopology = true;
     return { type: "topology_ok" };
   });
@@ -80,35 +80,35 @@ export default (node: Node): void => {
   node.on("tell", ({ src, body }) => {
     const news = newsIn(body, node);
     // The sender has these elements.
-    neighbours.get(src)?.confirm(news);
+    neighbors.get(src)?.confirm(news);
     learn(news, src);
     node.send(src, { type: "confirm", news });
   });
   node.on("confirm", ({ src, body }) => {
     const news = newsIn(body, node);
-    neighbours.get(src)?.confirm(news);
+    neighbors.get(src)?.confirm(news);
   });
   node.on("ask", ({ src }) => {
     // It is new, or has forgotten everything; if it is no neighbour, it is one now.
     meet([src]);
-    neighbours.get(src)?.owe(elements.list);
+    neighbors.get(src)?.owe(elements.list);
     node.send(src, { type: "told" });
     send();
   });
-  node.on("told", ({ src }) => neighbours.get(src)?.answered());
+  node.on("told", ({ src }) => neighbors.get(src)?.answered());
 
   node.after(TOPOLOGY_MS_MAX, () => {
     if (!hasTopology) meet(node.peers);
   });
   node.every(LOOK_MS, () => {
     if (timer === undefined) send();
-    for (const [name, neighbour] of neighbours)
-      if (neighbour.mustAsk(node.now())) node.send(name, { type: "ask" });
+    for (const [name, neighbor] of neighbors)
+      if (neighbor.mustAsk(node.now())) node.send(name, { type: "ask" });
   });
 };
 
 /** The neighbors of a node in a topology. A node that it does not mention is a neighbor of all. */
-function neighboursIn(topology: unknown, node: Node): readonly string[] {
+function neighborsIn(topology: unknown, node: Node): readonly string[] {
   if (typeof topology !== "object" || topology === null || Array.isArray(topology))
     throw node.error("malformed-request", "topology must have a list of nodes for each node");
   if (!Object.hasOwn(topology, node.id)) return node.peers;

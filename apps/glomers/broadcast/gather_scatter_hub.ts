@@ -106,7 +106,7 @@ export class Hub {
 /** Detects missing messages of hubs by their numbers. */
 export class HubSequences {
   /** By hub: its incarnation and the highest number received. */
-  readonly #hubs = new Map<string, { life: string; number: number }>();
+  readonly #hubs = new Map<string, { generation: string; number: number }>();
 
   /**
    * Whether a message before `number` is missing, or messages of an earlier incarnation of the hub.
@@ -114,11 +114,12 @@ export class HubSequences {
    * @param isHere Whether that message has arrived; otherwise the hub has reported that it was
    * sent.
    */
-  hasGap(hub: string, life: string, number: number, isHere: boolean): boolean {
+  hasGap(hub: string, generation: string, number: number, isHere: boolean): boolean {
     const known = this.#hubs.get(hub);
-    const expected = (known?.life === life ? known.number : 0) + (isHere ? 1 : 0);
-    const isNewLife = known !== undefined && known.life !== life;
-    if (known?.life !== life || number > known.number) this.#hubs.set(hub, { life, number });
-    return isNewLife || number > expected;
+    const expected = (known?.generation === generation ? known.number : 0) + (isHere ? 1 : 0);
+    const isNewGeneration = known !== undefined && known.generation !== generation;
+    if (known?.generation !== generation || number > known.number)
+      this.#hubs.set(hub, { generation, number });
+    return isNewGeneration || number > expected;
   }
 }

@@ -80,7 +80,7 @@ class Broadcaster {
   readonly #late: MissedNews;
   readonly #heard = new HubSequences();
   /** Of this incarnation as a hub. */
-  readonly #life: string;
+  readonly #generation: string;
   #hasBegun = false;
   #endEpochs: Cancel = () => {};
   /** Ends the wait for the deadline, while there is one. */
@@ -112,7 +112,7 @@ class Broadcaster {
     this.#news = new News(Math.floor(node.random() * FIRST_BATCH_MAX));
     this.#hub = new Hub(node.peers);
     this.#late = new MissedNews(epochMs);
-    this.#life = node.random().toString(36);
+    this.#generation = node.random().toString(36);
     this.#lastNewsMs = node.now();
   }
 
@@ -254,7 +254,7 @@ class Broadcaster {
     if (again === true) {
       const got = this.#hub.acknowledge(from, nowMs);
       const number = this.#hub.numberOf(from);
-      this.#send(from, { type: "got", life: this.#life, number, got });
+      this.#send(from, { type: "got", generation: this.#generation, number, got });
     }
     if (fresh.length === 0) return;
     this.#lastNewsMs = nowMs;
@@ -268,14 +268,14 @@ class Broadcaster {
   #scatter(meantMs: number = this.#node.now()): void {
     if (!this.#hub.hasNews) return;
     for (const { to, isAwaited, ...message } of this.#hub.scatter(meantMs)) {
-      this.#send(to, { type: "scatter", life: this.#life, ...message });
+      this.#send(to, { type: "scatter", generation: this.#generation, ...message });
       if (isAwaited && this.#isSole) this.#repairs.trust(to);
     }
     this.#isResponsible = true;
     this.#lastNewsMs = this.#node.now();
   }
 
-  #receiveScatter(hub: string, { life, number, news, got }: ScatterMessage): void {
+  #receiveScatter(hub: string, { generation, number, news, got }: ScatterMessage): void {
     const nowMs = this.#node.now();
     if (this.#elements.add(news).length > 0) {
       this.#lastNewsMs = nowMs;
@@ -283,7 +283,7 @@ class Broadcaster {
     }
     const wasAwaited = this.#receiveGot(hub, got, true);
     if (this.#choice.observe(hub, nowMs, this.#news.isDoubtful)) this.#turn();
-    if (this.#heard.hasGap(hub, life, number, true)) this.#missed(hub);
+    if (this.#heard.hasGap(hub, generation, number, true)) this.#missed(hub);
     // The hub knows that this node would have noticed if the message had not come.
     if (wasAwaited && !this.#isMissing) this.#shown = this.#state;
   }
@@ -294,9 +294,9 @@ class Broadcaster {
     this.#repairs.begin(hub, this.#node.now(), TALKS_MAX);
   }
 
-  #receiveAcknowledgement(hub: string, { life, number, got }: Acknowledgement): void {
+  #receiveAcknowledgement(hub: string, { generation, number, got }: Acknowledgement): void {
     this.#receiveGot(hub, got, false);
-    if (this.#heard.hasGap(hub, life, number, false)) this.#missed(hub);
+    if (this.#heard.hasGap(hub, generation, number, false)) this.#missed(hub);
   }
 
   /**

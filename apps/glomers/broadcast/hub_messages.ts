@@ -16,7 +16,7 @@ export interface Gather {
 
 export interface Acknowledgement {
   /** Of this incarnation of the hub. */
-  readonly life: string;
+  readonly generation: string;
   /** Of the hub's last message with news. */
   readonly number: number;
   readonly got: readonly Got[];
@@ -34,7 +34,7 @@ export function isGather(body: Unchecked): body is Unchecked & Gather {
 }
 
 export function isAcknowledgement(body: Unchecked): body is Unchecked & Acknowledgement {
-  return typeof body.life === "string" && isNumber(body.number) && isListOf(body.got, isGot);
+  return typeof body.generation === "string" && isNumber(body.number) && isListOf(body.got, isGot);
 }
 
 export function isScatter(body: Unchecked): body is Unchecked & ScatterMessage {

@@ -20,7 +20,7 @@ interface Owed {
   dueMs: number;
 }
 
-export class Neighbour {
+export class Neighbor {
   readonly #owed = new Map<string, Owed>();
   #asks = 0;
   #hasAnswered = false;

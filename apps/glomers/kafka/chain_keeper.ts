@@ -10,7 +10,7 @@ import type { KeyValue } from "../../../robots/node/node.ts";
 import { type Block, Chain, type Outcome } from "./chain.ts";
 
 /** What it needs besides a store. */
-export interface ChainSurroundings {
+export interface ChainEnvironment {
   readonly store: KeyValue;
   /** Between the beginnings of two turns. 0: a turn whenever there is something to do. */
   readonly periodMs: number;
@@ -47,7 +47,7 @@ interface Request {
 
 export class ChainKeeper {
   readonly chain = new Chain();
-  readonly #world: ChainSurroundings;
+  readonly #world: ChainEnvironment;
   #requests: Request[] = [];
   /** Waiting for the next turn. */
   #followers: (() => void)[] = [];
@@ -58,7 +58,7 @@ export class ChainKeeper {
   #begunMs = -Infinity;
   #blocks = 0;
 
-  constructor(world: ChainSurroundings) {
+  constructor(world: ChainEnvironment) {
     this.#world = world;
   }
 

@@ -16,7 +16,7 @@
 import type { Node } from "../../../robots/node/node.ts";
 import { ChainKeeper } from "./chain_keeper.ts";
 import { committedTooMuch, serveLogs } from "./requests.ts";
-import { lifeName } from "../../../robots/gossip/incarnation_name.ts";
+import { generationName } from "../../../robots/gossip/incarnation_name.ts";
 import { optionsOf, wholeNumber } from "../../../robots/node/options.ts";
 
 const PERIOD_MS_MAX = 5000;
@@ -28,7 +28,7 @@ export default (node: Node): void => {
   const keeper = new ChainKeeper({
     store: node.kv("lin-kv"),
     periodMs,
-    name: lifeName(node),
+    name: generationName(node),
     now: () => node.now(),
     after: (delayMs, action) => void node.after(delayMs, action),
     sleep: (ms) => node.sleep(ms),

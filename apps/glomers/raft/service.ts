@@ -44,7 +44,7 @@ const RESEND_MS = 250;
 const WAITING_MAX = 10_000;
 
 /** The key of the number of incarnations. */
-const LIVES = "lives";
+const GENERATIONS = "lives";
 
 /** A minute without a leader, or with one request, is no service. */
 const WAIT_MS_MAX = 60_000;
@@ -65,7 +65,7 @@ interface Read {
 /** A request for a read index. */
 interface Ticket {
   readonly node: string;
-  readonly life: number;
+  readonly generation: number;
   readonly numbers: readonly number[];
 }
 
@@ -74,7 +74,7 @@ export class RaftService {
   readonly #machine: ServiceMachine;
   readonly #patienceMs: number;
   readonly #raft: Raft<Ticket>;
-  readonly #life: number;
+  readonly #generation: number;
   readonly #sessions = new RaftSessions();
   readonly #updates = new RaftOutbox<Update>();
   readonly #reads = new RaftOutbox<Read>();
@@ -104,9 +104,9 @@ export class RaftService {
     this.#node = node;
     this.#machine = machine;
     this.#patienceMs = options["patience-ms"];
-    const [lives = "0"] = node.disk.texts(LIVES);
-    this.#life = Number(lives) + 1;
-    node.disk.write(LIVES, [String(this.#life)]);
+    const [generations = "0"] = node.disk.texts(GENERATIONS);
+    this.#generation = Number(generations) + 1;
+    node.disk.write(GENERATIONS, [String(this.#generation)]);
     const storage = new DiskStorage(node.disk);
     const raftOptions = {
       id: node.id,
@@ -154,13 +154,13 @@ export class RaftService {
     node.on<{ commands: readonly Command[] }>("raft_propose", ({ src, body }) =>
       this.#fromPeer(src, (nowMs) => this.#raft.propose(body.commands, nowMs)),
     );
-    node.on<Omit<Ticket, "node">>("raft_read", ({ src, body: { life, numbers } }) =>
-      this.#fromPeer(src, (nowMs) => this.#raft.read({ node: src, life, numbers }, nowMs)),
+    node.on<Omit<Ticket, "node">>("raft_read", ({ src, body: { generation, numbers } }) =>
+      this.#fromPeer(src, (nowMs) => this.#raft.read({ node: src, generation, numbers }, nowMs)),
     );
     node.on<Omit<Ticket, "node"> & { readonly index: number }>("raft_readable", ({ src, body }) =>
       this.#fromPeer(src, () => {
         // Numbers of an earlier incarnation do not count.
-        if (body.life === this.#life) this.#wasReadable(body.numbers, body.index);
+        if (body.generation === this.#generation) this.#wasReadable(body.numbers, body.index);
       }),
     );
   }
@@ -200,7 +200,7 @@ export class RaftService {
     if (updates.length > 0) {
       const open = this.#updates.firstOpen;
       const commands = updates.map(([number, { operation }]): Command => {
-        return { by: [this.#node.id, this.#life, number, open], operation };
+        return { by: [this.#node.id, this.#generation, number, open], operation };
       });
       if (isOwn) this.#raft.propose(commands, nowMs);
       else this.#node.send(who, { type: "raft_propose", commands });
@@ -208,8 +208,8 @@ export class RaftService {
     const numbers = this.#reads.due({ who, term }, resendMs, nowMs).map(([number]) => number);
     if (numbers.length === 0) return;
     const { id: node } = this.#node;
-    if (isOwn) this.#raft.read({ node, life: this.#life, numbers }, nowMs);
-    else this.#node.send(who, { type: "raft_read", life: this.#life, numbers });
+    if (isOwn) this.#raft.read({ node, generation: this.#generation, numbers }, nowMs);
+    else this.#node.send(who, { type: "raft_read", generation: this.#generation, numbers });
   }
 
   #await<T extends Update | Read>(outbox: RaftOutbox<T>, request: T): void {
@@ -229,11 +229,11 @@ export class RaftService {
   }
 
   #apply({ by, operation }: Command): void {
-    const [node, life, number] = by;
+    const [node, generation, number] = by;
     if (this.#raft.role === "leader" && node !== this.#node.id) this.#curious.add(node);
     if (!this.#sessions.admit(by)) return;
     const answer = this.#machine.apply(operation);
-    if (node !== this.#node.id || life !== this.#life) return;
+    if (node !== this.#node.id || generation !== this.#generation) return;
     this.#updates.take(number)?.value.answer(answer);
   }
 
@@ -242,9 +242,9 @@ export class RaftService {
     this.#machine.restore(state);
   }
 
-  #sendReadable({ node, life, numbers }: Ticket, index: number): void {
+  #sendReadable({ node, generation, numbers }: Ticket, index: number): void {
     if (node === this.#node.id) this.#wasReadable(numbers, index);
-    else this.#node.send(node, { type: "raft_readable", life, numbers, index });
+    else this.#node.send(node, { type: "raft_readable", generation, numbers, index });
   }
 
   #wasReadable(numbers: readonly number[], index: number): void {

@@ -12,10 +12,10 @@
 import type { Json } from "../../../robots/engine/json.ts";
 
 /** Names a request. Lives and numbers count from 1; an array is shorter in each entry of a log. */
-export type RequestName = readonly [node: string, life: number, number: number, open: number];
+export type RequestName = readonly [node: string, generation: number, number: number, open: number];
 
 interface Session {
-  readonly life: number;
+  readonly generation: number;
   open: number;
   /** From `open` on. */
   readonly done: Set<number>;
@@ -26,14 +26,15 @@ export class RaftSessions {
   readonly #sessions = new Map<string, Session>();
 
   /** Whether the request is to be carried out now: it has not been, and it may. It counts as done. */
-  admit([node, life, number, open]: RequestName): boolean {
+  admit([node, generation, number, open]: RequestName): boolean {
     let session = this.#sessions.get(node);
-    if (session === undefined || life > session.life) {
-      session = { life, open: 0, done: new Set() };
+    if (session === undefined || generation > session.generation) {
+      session = { generation, open: 0, done: new Set() };
       this.#sessions.set(node, session);
     }
     // No client waits for requests of an earlier incarnation, and its sessions are forgotten.
-    if (life < session.life || number < session.open || session.done.has(number)) return false;
+    if (generation < session.generation || number < session.open || session.done.has(number))
+      return false;
     session.done.add(number);
     if (open > session.open) {
       session.open = open;
@@ -44,14 +45,19 @@ export class RaftSessions {
 
   /** For a snapshot: [node, life, open, done] of each. */
   toJson(): Json {
-    return [...this.#sessions].map(([node, { life, open, done }]) => [node, life, open, [...done]]);
+    return [...this.#sessions].map(([node, { generation, open, done }]) => [
+      node,
+      generation,
+      open,
+      [...done],
+    ]);
   }
 
   /** Restores the result of {@linkcode toJson}. */
   become(sessions: Json): void {
     this.#sessions.clear();
     const all = sessions as readonly (readonly [string, number, number, readonly number[]])[];
-    for (const [node, life, open, done] of all)
-      this.#sessions.set(node, { life, open, done: new Set(done) });
+    for (const [node, generation, open, done] of all)
+      this.#sessions.set(node, { generation, open, done: new Set(done) });
   }
 }

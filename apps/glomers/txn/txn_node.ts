@@ -11,7 +11,7 @@
 import type { Node } from "../../../robots/node/node.ts";
 import { gossiping } from "../../../robots/gossip/gossip.ts";
 import { gossipOptions } from "../../../robots/gossip/options.ts";
-import { lifeName } from "../../../robots/gossip/incarnation_name.ts";
+import { generationName } from "../../../robots/gossip/incarnation_name.ts";
 import { parseTransaction, TxnReplica } from "./replica.ts";
 
 /** At 1,000 transactions a second one message carries some dozens. What is longer only adds lag. */
@@ -19,7 +19,7 @@ export const PUSH_MS = 50;
 
 export function txnNode(node: Node): void {
   // Transactions are numbered, and a life does not know how far those before it had counted.
-  const replica = new TxnReplica(lifeName(node));
+  const replica = new TxnReplica(generationName(node));
   const gossip = gossiping(node, replica.registers, gossipOptions(node.args, { pushMs: PUSH_MS }));
   node.on("txn", ({ body }) => {
     const operations = parseTransaction(body.txn);

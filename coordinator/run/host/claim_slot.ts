@@ -31,8 +31,8 @@ export interface SlotClaimant {
 /** A place whose lease is ours. */
 export interface Slot {
   readonly robot: RobotId;
-  /** Highest boot number that is known to have been used. */
-  readonly lastBoot: number;
+  /** Highest generation number that is known to have been used. */
+  readonly lastGeneration: number;
 }
 
 /**
@@ -66,7 +66,7 @@ export async function claimSlot(seeker: SlotClaimant, robot: RobotId): Promise<S
   if (!(await take(seeker, robot, holders.get(robot)))) return undefined;
   // A lease left by an earlier process with the same id may be about to expire.
   await leases.renew(new Map([[robot, holder]]));
-  return { robot, lastBoot: entry?.boot ?? 0 };
+  return { robot, lastGeneration: entry?.generation ?? 0 };
 }
 
 async function takeFreePlace(seeker: SlotClaimant): Promise<Slot | undefined> {

@@ -148,7 +148,7 @@ export class Host {
       child.kill();
     }
     if (reason !== undefined) {
-      this.#report(robot, child.boot, "faulted", reason).catch(() => {});
+      this.#report(robot, child.generation, "faulted", reason).catch(() => {});
     }
     return true;
   }
@@ -197,22 +197,22 @@ export class Host {
   async #spawn(it: HostedRobot<RobotChild>): Promise<void> {
     const { redisUrl, run, name, dir, out, logLevel, logger, stderr = "inherit" } = this.#options;
     const { robot } = it;
-    const lastBoot = (await this.#store.rosterEntry(robot))?.boot ?? 0;
-    const [boot, share] = await Promise.all([
-      this.#store.nextBoot(robot, Math.max(it.boot, lastBoot)),
+    const lastGeneration = (await this.#store.rosterEntry(robot))?.generation ?? 0;
+    const [generation, share] = await Promise.all([
+      this.#store.nextGeneration(robot, Math.max(it.generation, lastGeneration)),
       this.#store.share(robot),
     ]);
-    it.boot = boot;
+    it.generation = generation;
     it.share = share ?? it.share;
     if (this.#robots.isOver) return;
     const hasShare = it.share !== undefined;
-    const settings = { redisUrl, run, robot, boot, hasShare, host: name, dir, out, logLevel };
+    const settings = { redisUrl, run, robot, generation, hasShare, host: name, dir, out, logLevel };
     const child = new RobotChild(settings, stderr);
     this.#robots.started(it, child);
     void child.exited.then((exit) => this.#exited(it, child, exit));
-    logger.debug({ event: "robot-spawned", robot, boot, pid: child.pid });
+    logger.debug({ event: "robot-spawned", robot, generation, pid: child.pid });
     await this.#enter(child, "running");
-    if (boot > 1) await this.#report(robot, boot, "restarted");
+    if (generation > 1) await this.#report(robot, generation, "restarted");
   }
 
   async #exited(it: HostedRobot<RobotChild>, child: RobotChild, exit: ChildExit): Promise<void> {
@@ -222,11 +222,19 @@ export class Host {
     const next = this.#robots.exited(it, exit.livedMs);
     if (next === undefined) return;
     const { code, signal, livedMs } = exit;
-    const facts = { robot: it.robot, boot: child.boot, code, signal, livedMs: Math.round(livedMs) };
+    const facts = {
+      robot: it.robot,
+      generation: child.generation,
+      code,
+      signal,
+      livedMs: Math.round(livedMs),
+    };
     const state = next === "failed" ? next : "restarting";
     if (next === "failed") this.#options.logger.error({ event: "robot-given-up", ...facts });
     else this.#options.logger.info({ event: "robot-ended", ...facts, delayMs: next });
-    void this.#report(it.robot, child.boot, "died", signal ?? `exit code ${code}`).catch(() => {});
+    void this.#report(it.robot, child.generation, "died", signal ?? `exit code ${code}`).catch(
+      () => {},
+    );
     // If Redis is away, the robot is later found without a lease.
     await this.#enter(child, state).catch(() => {});
     if (next === "failed") await this.#leases.release(it.robot, this.#id).catch(() => {});
@@ -291,18 +299,18 @@ export class Host {
   }
 
   async #enter(child: RobotChild, state: RosterEntry["state"]): Promise<void> {
-    const { pid, boot, robot } = child;
-    await this.#store.setRoster(robot, { host: this.#options.name, pid, boot, state });
+    const { pid, generation, robot } = child;
+    await this.#store.setRoster(robot, { host: this.#options.name, pid, generation, state });
   }
 
   async #report(
     robot: RobotId,
-    boot: number,
+    generation: number,
     kind: "died" | "restarted" | "faulted",
     reason = "",
   ): Promise<void> {
     const host = this.#options.name;
-    const event = { kind, robot, boot, host, count: 1, atMs: monotonicNowMs(), reason };
+    const event = { kind, robot, generation, host, count: 1, atMs: monotonicNowMs(), reason };
     await appendEvents(this.#redis, this.#store.keys, [event]);
   }
 }

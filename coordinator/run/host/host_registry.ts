@@ -35,7 +35,7 @@ export class HostRegistry {
     const dead: string[] = [];
     for (const [host, json] of Object.entries(announced as Record<string, string>)) {
       const { capacity: room, beat } = JSON.parse(json) as { capacity: number; beat: number };
-      if (this.#hosts.lives(host, beat, nowMs)) living.push({ id: host, capacity: room });
+      if (this.#hosts.generations(host, beat, nowMs)) living.push({ id: host, capacity: room });
       else dead.push(host);
     }
     // A host that was only slow comes back with its next heartbeat.

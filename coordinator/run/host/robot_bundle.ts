@@ -10,7 +10,7 @@ import { mkdir, readdir, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
 /** What a bundle is made of: these folders… */
-const FOLDERS = ["robots", "proto/gen"];
+const DIRECTORIES = ["robots", "proto/gen"];
 
 /** …and packages: npm writes this when it has installed any. */
 const INSTALLED = "node_modules/.package-lock.json";
@@ -21,14 +21,14 @@ export class RobotBundle {
   /** Where the bundle of the sources is, or would be: its name tells them apart. */
   readonly path: string;
   readonly #root: string;
-  readonly #folder: string;
+  readonly #directory: string;
   #building: Promise<void> | undefined;
 
   /** @param root The repository; its files must not change any more to count. */
   constructor(root: string) {
     this.#root = root;
-    this.#folder = join(root, ".cache", "robot");
-    this.path = join(this.#folder, `${fingerprint(root)}.mjs`);
+    this.#directory = join(root, ".cache", "robot");
+    this.path = join(this.#directory, `${fingerprint(root)}.mjs`);
   }
 
   /** Whether it is there; somebody with other sources may remove it at any time. */
@@ -51,7 +51,7 @@ export class RobotBundle {
 
   async #build(): Promise<void> {
     const code = await bundle(join(this.#root, ENTRY));
-    await mkdir(this.#folder, { recursive: true });
+    await mkdir(this.#directory, { recursive: true });
     // Whole or not at all, whoever else builds it now.
     const temporary = `${this.path}.${randomUUID()}.tmp`;
     try {
@@ -65,8 +65,8 @@ export class RobotBundle {
 
   /** Bundles of sources that are no more. */
   async #removeOthers(): Promise<void> {
-    for (const name of await readdir(this.#folder)) {
-      const path = join(this.#folder, name);
+    for (const name of await readdir(this.#directory)) {
+      const path = join(this.#directory, name);
       if (name.endsWith(".mjs") && path !== this.path) await rm(path, { force: true });
     }
   }
@@ -74,8 +74,8 @@ export class RobotBundle {
 
 /** Changes when any source does, as far as time and size tell. */
 function fingerprint(root: string): string {
-  const paths = FOLDERS.flatMap((folder) =>
-    readdirSync(join(root, folder), { recursive: true, withFileTypes: true })
+  const paths = DIRECTORIES.flatMap((directory) =>
+    readdirSync(join(root, directory), { recursive: true, withFileTypes: true })
       .filter((entry) => entry.isFile())
       .map((entry) => join(entry.parentPath, entry.name)),
   );

@@ -23,7 +23,7 @@ export interface ChildExit {
 
 export class RobotChild {
   readonly robot: RobotId;
-  readonly boot: number;
+  readonly generation: number;
   readonly pid: number;
   /** Settles when the process is gone; never rejects. */
   readonly exited: Promise<ChildExit>;
@@ -34,7 +34,7 @@ export class RobotChild {
   /** @param stderr Where its logs go: a file descriptor, or this process's own stderr. */
   constructor(settings: ChildSettings, stderr: number | "inherit") {
     this.robot = settings.robot;
-    this.boot = settings.boot;
+    this.generation = settings.generation;
     const bornMs = monotonicNowMs();
     const { args, env } = robotProgram();
     this.#process = spawn(process.execPath, args, {

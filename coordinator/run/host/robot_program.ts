@@ -5,7 +5,7 @@
  */
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { cacheFolder, RUNS_FROM_SOURCE } from "../../../robots/platform/cache_folder.ts";
+import { cacheDirectory, RUNS_FROM_SOURCE } from "../../../robots/platform/cache_folder.ts";
 import { RobotBundle } from "./robot_bundle.ts";
 
 /**
@@ -31,6 +31,6 @@ export function robotProgram(): { args: string[]; env: Record<string, string> } 
   }
   return {
     args: [...V8_FLAGS, bundle?.exists ? bundle.path : PROGRAM],
-    env: { NODE_COMPILE_CACHE: join(cacheFolder(), "compile") },
+    env: { NODE_COMPILE_CACHE: join(cacheDirectory(), "compile") },
   };
 }

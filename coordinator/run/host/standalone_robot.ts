@@ -38,8 +38,8 @@ export class StandaloneRobot {
   readonly #options: StandaloneRobotOptions;
   readonly #keeper: LeaseKeeper;
   readonly #ousted = Promise.withResolvers<InstanceEnd>();
-  #boot = 0;
-  #life: RobotInstance | undefined;
+  #generation = 0;
+  #instance: RobotInstance | undefined;
   #ticks: Ticks | undefined;
   #stopping = false;
 
@@ -71,12 +71,12 @@ export class StandaloneRobot {
     let end: InstanceEnd | undefined;
     try {
       await this.#keeper.keep();
-      this.#boot = await store.nextBoot(this.#robot, place.lastBoot);
+      this.#generation = await store.nextGeneration(this.#robot, place.lastGeneration);
       await store.setRoster(this.#robot, this.#entry("running"));
-      if (this.#boot > 1) await this.#tell("restarted");
-      const life = await this.#begin();
-      logger.info({ event: "robot-joined", robot: this.#robot, boot: this.#boot });
-      end = await Promise.race([life.ended, this.#ousted.promise]);
+      if (this.#generation > 1) await this.#tell("restarted");
+      const instance = await this.#begin();
+      logger.info({ event: "robot-joined", robot: this.#robot, generation: this.#generation });
+      end = await Promise.race([instance.ended, this.#ousted.promise]);
       return end;
     } finally {
       this.#keeper.close();
@@ -87,46 +87,46 @@ export class StandaloneRobot {
   /** Asks it to end. */
   stop(): void {
     this.#stopping = true;
-    this.#life?.stop();
+    this.#instance?.stop();
   }
 
   async #begin(): Promise<RobotInstance> {
     const { redisUrl, store, hostName: host, dir, blocking, logger } = this.#options;
-    const life = await RobotInstance.load({
+    const instance = await RobotInstance.load({
       store,
       robot: this.#robot,
-      boot: this.#boot,
+      generation: this.#generation,
       host,
       dir,
       blocking,
-      logger: logger.child({ robot: this.#robot, boot: this.#boot }),
+      logger: logger.child({ robot: this.#robot, generation: this.#generation }),
     });
-    this.#life = life;
-    await life.start();
-    if (!life.usesTimer) {
+    this.#instance = instance;
+    await instance.start();
+    if (!instance.usesTimer) {
       this.#ticks = new Ticks({
         prefix: store.keys.bull,
         // Only one process at a time has the robot, so a killed one leaves nothing of its own behind.
         queue: store.keys.ticks(this.#robot),
-        everyMs: life.gossipMs,
+        everyMs: instance.gossipMs,
         redisUrl,
-        onTick: () => life.tick(),
-        onLate: () => life.tick(),
+        onTick: () => instance.tick(),
+        onLate: () => instance.tick(),
         logger,
       });
       // Not waited for: on a busy machine that may take longer than the run.
       this.#ticks.start().catch(() => {});
     }
-    if (this.#stopping) life.stop();
-    return life;
+    if (this.#stopping) instance.stop();
+    return instance;
   }
 
   /** Frees everything and releases the slot, if Redis answers. */
   async #leave(): Promise<void> {
     const { store, leases, holder, logger } = this.#options;
-    await Promise.all([this.#ticks?.close(), this.#life?.close()]);
+    await Promise.all([this.#ticks?.close(), this.#instance?.close()]);
     try {
-      if (this.#boot > 0) await store.setRoster(this.#robot, this.#entry("stopped"));
+      if (this.#generation > 0) await store.setRoster(this.#robot, this.#entry("stopped"));
       await leases.release(this.#robot, holder);
     } catch (error) {
       logger.debug({ event: "place-not-released", error: String(error) });
@@ -157,13 +157,13 @@ export class StandaloneRobot {
   }
 
   #entry(state: RosterEntry["state"]): RosterEntry {
-    return { host: this.#options.hostName, pid: process.pid, boot: this.#boot, state };
+    return { host: this.#options.hostName, pid: process.pid, generation: this.#generation, state };
   }
 
   async #tell(kind: "restarted" | "faulted", reason = ""): Promise<void> {
     const { store, hostName } = this.#options;
-    const life = { robot: this.#robot, boot: this.#boot, host: hostName };
-    const event = { kind, ...life, count: 1, atMs: monotonicNowMs(), reason };
+    const instance = { robot: this.#robot, generation: this.#generation, host: hostName };
+    const event = { kind, ...instance, count: 1, atMs: monotonicNowMs(), reason };
     await appendEvents(store.redis, store.keys, [event]);
   }
 }

@@ -6,7 +6,7 @@
  */
 import { isRobotId, type RobotId } from "../../../robots/engine/ids.ts";
 import { describeRule } from "../../../robots/faults/describe.ts";
-import { LifeFaults } from "../../../robots/faults/life_faults.ts";
+import { LifecycleFaults } from "../../../robots/faults/life_faults.ts";
 import { type FaultPlan, NO_FAULTS } from "../../../robots/faults/plan.ts";
 import {
   type ProcessFault,
@@ -46,7 +46,7 @@ export interface FaultNemesisOptions {
 interface DueDeath {
   readonly atMs: number;
   readonly robot: RobotId;
-  readonly boot: number;
+  readonly generation: number;
   readonly downMs: number;
   readonly reason: string;
 }
@@ -57,14 +57,14 @@ export class FaultNemesis {
   #plan: FaultPlan = NO_FAULTS;
   #robots: readonly RobotId[];
   #strikers: readonly RuleSchedule[] = [];
-  #loops: LifeFaults | undefined;
+  #loops: LifecycleFaults | undefined;
   /** The rule that a crash loop's next death comes of. */
   #looping = 0;
   #deaths: DueDeath[] = [];
   /** Until when robots stand still or are down, since the run's start. */
   readonly #paused = new Map<RobotId, number>();
   readonly #down = new Map<RobotId, number>();
-  readonly #boots = new Map<string, number>();
+  readonly #generations = new Map<string, number>();
   /** Up to here everything that was due has been done. */
   #doneMs = 0;
   #beats = 0;
@@ -93,17 +93,22 @@ export class FaultNemesis {
   }
 
   /** Notices restarts, after which a crash loop kills again. */
-  heard({ kind, robot, boot }: HearsayEvent): void {
-    if (kind !== "started" || !boot || boot <= (this.#boots.get(robot) ?? 0) || !isRobotId(robot))
+  heard({ kind, robot, generation }: HearsayEvent): void {
+    if (
+      kind !== "started" ||
+      !generation ||
+      generation <= (this.#generations.get(robot) ?? 0) ||
+      !isRobotId(robot)
+    )
       return;
-    this.#boots.set(robot, boot);
+    this.#generations.set(robot, generation);
     const place = this.#robots.indexOf(robot);
     const sinceMs = this.#sinceStartMs();
     const death = place < 0 ? undefined : this.#loops?.deathAfterStart(place, sinceMs);
     if (death === undefined) return;
     const { afterMs, downMs } = death;
     const reason = describeRule(this.#plan.rules[this.#looping]!);
-    this.#deaths.push({ atMs: sinceMs + afterMs, robot, boot, downMs, reason });
+    this.#deaths.push({ atMs: sinceMs + afterMs, robot, generation, downMs, reason });
   }
 
   #beat(): void {
@@ -156,7 +161,7 @@ export class FaultNemesis {
       const note = (rule: number): void => {
         this.#looping = rule;
       };
-      this.#loops = new LifeFaults(plan, config.seed, this.#robots, note);
+      this.#loops = new LifecycleFaults(plan, config.seed, this.#robots, note);
     }
   }
 
@@ -175,7 +180,7 @@ export class FaultNemesis {
     const reason = describeRule(rule);
     if (rule.kind === "store-amnesia") return this.#forgetClaim(reason);
     const robot = this.#robots[place];
-    if (robot === undefined || !(await this.#lives(robot))) return;
+    if (robot === undefined || !(await this.#isAlive(robot))) return;
     const untilMs = this.#sinceStartMs() + forMs;
     if (rule.kind === "pause") {
       if ((this.#paused.get(robot) ?? 0) > this.#sinceStartMs()) return;
@@ -186,8 +191,8 @@ export class FaultNemesis {
     await this.#kill({ command: "kill", robot, forMs, reason });
   }
 
-  async #endLoop({ robot, boot, downMs: forMs, reason }: DueDeath): Promise<void> {
-    if (this.#boots.get(robot) !== boot || !(await this.#lives(robot))) return;
+  async #endLoop({ robot, generation, downMs: forMs, reason }: DueDeath): Promise<void> {
+    if (this.#generations.get(robot) !== generation || !(await this.#isAlive(robot))) return;
     await this.#kill({ command: "kill", robot, forMs, reason });
   }
 
@@ -221,11 +226,11 @@ export class FaultNemesis {
     const [gone] = await execAll(steps);
     if (gone !== 1) return;
     this.#forgotClaims += 1;
-    const { claimant: robot, boot } = held;
+    const { claimant: robot, generation } = held;
     const event = {
       kind: "faulted" as const,
       robot,
-      boot,
+      generation,
       count: 1,
       atMs: monotonicNowMs(),
       reason,
@@ -245,7 +250,7 @@ export class FaultNemesis {
     if (!obey(command)) await sendControl(store.redis, store.keys, command);
   }
 
-  async #lives(robot: RobotId): Promise<boolean> {
+  async #isAlive(robot: RobotId): Promise<boolean> {
     return (await this.#options.store.rosterEntry(robot))?.state === "running";
   }
 

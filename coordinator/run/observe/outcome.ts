@@ -9,7 +9,7 @@ import type { RunOutcome } from "./run_view.ts";
 import { counted, grouped } from "../../../robots/engine/format.ts";
 import type { Glyphs } from "../../ui/terminal/glyphs.ts";
 import { type TerminalLine, renderLine, type TextSpan, span } from "../../ui/terminal/line.ts";
-import { glyphsOf, hasColour } from "../../ui/terminal/terminal.ts";
+import { glyphsOf, hasColor } from "../../ui/terminal/terminal.ts";
 import { plainText } from "../../ui/terminal/text.ts";
 
 export interface OutcomeOptions {
@@ -27,15 +27,15 @@ export function printOutcome(outcome: RunOutcome, { json, wallMs }: OutcomeOptio
   if (json) {
     stdout.write(`${JSON.stringify(outcome.result)}\n`);
   } else {
-    const colour = hasColour(stdout, env);
+    const color = hasColor(stdout, env);
     const lines = outcomeLines(outcome, wallMs, glyphsOf(env));
-    stdout.write(lines.map((line) => `${renderLine(line, colour)}\n`).join(""));
+    stdout.write(lines.map((line) => `${renderLine(line, color)}\n`).join(""));
   }
   for (const line of remarks(outcome)) stderr.write(`hearsay: ${plainText(line)}\n`);
 }
 
 export function outcomeLines(outcome: RunOutcome, wallMs: number, glyphs: Glyphs): TerminalLine[] {
-  const { result, folder } = outcome;
+  const { result, directory } = outcome;
   const { messages, convergedMs } = result;
   const list = (parts: readonly string[]): string => parts.join(glyphs.separator);
   const { sent, delivered, ...others } = messages;
@@ -57,7 +57,7 @@ export function outcomeLines(outcome: RunOutcome, wallMs: number, glyphs: Glyphs
     field("messages", list([`${grouped(sent)} sent`, `${grouped(delivered)} delivered`])),
     field("faults", list(Object.entries(others).map(([kind, n]) => `${grouped(n)} ${kind}`))),
     field("robots", list(robots)),
-    field("folder", here(folder)),
+    field("folder", here(directory)),
   ];
 }
 
@@ -74,8 +74,8 @@ function headline({ result, problems }: RunOutcome, glyphs: Glyphs): TerminalLin
 }
 
 /** Messages for stderr. */
-function remarks({ neverFired, problems, folder }: RunOutcome): string[] {
-  const log = join(folder, "log.jsonl");
+function remarks({ neverFired, problems, directory }: RunOutcome): string[] {
+  const log = join(directory, "log.jsonl");
   return [
     ...neverFired.map((rule) => `note: this fault never fired: ${rule}`),
     ...problems.map((problem) => `the run failed: ${problem}`),

@@ -24,7 +24,7 @@ export interface MessageCounts {
 
 export interface RobotTally {
   host: string;
-  boot: number;
+  generation: number;
   known: number;
   total: number;
   restarts: number;
@@ -144,7 +144,7 @@ export class RunTally {
         robot.hindrance = "";
         break;
       case "hindered":
-        if ((event.boot ?? 0) === robot.boot) robot.hindrance = event.reason ?? "";
+        if ((event.generation ?? 0) === robot.generation) robot.hindrance = event.reason ?? "";
         break;
       case "written":
         this.#noteFile(event);
@@ -152,7 +152,7 @@ export class RunTally {
         break;
       case "stopped":
         // Ignores late events of an earlier incarnation.
-        robot.stopped ||= (event.boot ?? 0) === robot.boot;
+        robot.stopped ||= (event.generation ?? 0) === robot.generation;
         break;
       case "started":
       case "merged":
@@ -164,11 +164,11 @@ export class RunTally {
   }
 
   /** A reporter repeats its last events if a reply was lost. Each incarnation reports in order. */
-  #isRepeated({ robot, boot = 0, seq }: HearsayEvent): boolean {
+  #isRepeated({ robot, generation = 0, seq }: HearsayEvent): boolean {
     if (!seq) return false;
-    const life = `${robot}-${boot}`;
-    if (seq <= (this.#lastSeqs.get(life) ?? 0)) return true;
-    this.#lastSeqs.set(life, seq);
+    const reporter = `${robot}-${generation}`;
+    if (seq <= (this.#lastSeqs.get(reporter) ?? 0)) return true;
+    this.#lastSeqs.set(reporter, seq);
     return false;
   }
 
@@ -177,13 +177,13 @@ export class RunTally {
     let robot = this.robots.get(event.robot);
     if (robot === undefined) {
       const nothing = { known: 0, total: 0, restarts: 0, lamport: 0, stopped: false };
-      robot = { host: "", boot: 0, ...nothing, hindrance: "" };
+      robot = { host: "", generation: 0, ...nothing, hindrance: "" };
       this.robots.set(event.robot, robot);
     }
-    const boot = event.boot ?? 0;
-    if (boot < robot.boot) return robot;
-    if (boot > robot.boot) {
-      Object.assign(robot, { boot, known: 0, stopped: false, hindrance: "" });
+    const generation = event.generation ?? 0;
+    if (generation < robot.generation) return robot;
+    if (generation > robot.generation) {
+      Object.assign(robot, { generation, known: 0, stopped: false, hindrance: "" });
     }
     if (event.host) robot.host = event.host;
     if (event.total) Object.assign(robot, { known: event.known ?? 0, total: event.total });

@@ -41,7 +41,7 @@ export interface RunOutcome {
   readonly result: RunResult;
   /** Empty if there are none. */
   readonly problems: readonly string[];
-  readonly folder: string;
+  readonly directory: string;
   /** Rules of the fault plan that never fired, in words. */
   readonly neverFired: readonly string[];
 }

@@ -26,7 +26,7 @@ const ROWS_DEFAULT = 24;
 
 export interface TerminalViewOptions {
   readonly glyphs: Glyphs;
-  readonly colour: boolean;
+  readonly color: boolean;
   /** On the scale of the view's times. @default monotonicNowMs */
   readonly now?: () => number;
   /** @default process */
@@ -80,7 +80,7 @@ export class TerminalView implements RunWatcher {
   #draw(): void {
     const view = this.#view;
     if (view === undefined) return;
-    const { glyphs, colour } = this.#options;
+    const { glyphs, color } = this.#options;
     const nowMs = this.#now();
     this.#trail.add(knowledge(robotRows(view)), nowMs);
     const columns = this.#terminal.columns || COLUMNS_DEFAULT;
@@ -95,7 +95,7 @@ export class TerminalView implements RunWatcher {
       glyphs,
     });
     this.#painter.paint(
-      lines.map((line) => renderLine(line, colour)),
+      lines.map((line) => renderLine(line, color)),
       columns,
     );
   }

@@ -5,7 +5,7 @@
  */
 import type { RunWatcher } from "./run_view.ts";
 import { PlainView } from "./plain_view.ts";
-import { canRedraw, glyphsOf, hasColour, type Output } from "../../ui/terminal/terminal.ts";
+import { canRedraw, glyphsOf, hasColor, type Output } from "../../ui/terminal/terminal.ts";
 import { TerminalView } from "./terminal_view.ts";
 
 export interface WatcherOptions {
@@ -16,7 +16,7 @@ export interface WatcherOptions {
 }
 
 /** Where it may be shown: the process's own streams, unless a test brings others. */
-export interface WatcherSurroundings {
+export interface WatcherEnvironment {
   readonly env: NodeJS.ProcessEnv;
   readonly stdout: NodeJS.WritableStream & Output;
   readonly stderr: NodeJS.WritableStream;
@@ -24,11 +24,11 @@ export interface WatcherSurroundings {
 
 export function makeWatcher(
   { json, live }: WatcherOptions,
-  { env, stdout, stderr }: WatcherSurroundings = process,
+  { env, stdout, stderr }: WatcherEnvironment = process,
 ): RunWatcher {
   // A reader that goes away (`hearsay run | head`) or a closed terminal must not end the run.
   for (const stream of [stdout, stderr]) stream.on("error", () => {});
   if (json) return new PlainView(stderr);
   if (!live || !canRedraw(stdout, env)) return new PlainView(stdout);
-  return new TerminalView(stdout, { glyphs: glyphsOf(env), colour: hasColour(stdout, env) });
+  return new TerminalView(stdout, { glyphs: glyphsOf(env), color: hasColor(stdout, env) });
 }

@@ -6,7 +6,7 @@
  * @module
  */
 import type { RobotId } from "../../../robots/engine/ids.ts";
-import type { Cancel, Surroundings } from "../../../robots/engine/surroundings.ts";
+import type { Cancel, Environment } from "../../../robots/engine/surroundings.ts";
 import { RestartPolicy } from "./restart_policy.ts";
 
 /** How long a lease must be missing before a host requests a start. */
@@ -38,8 +38,8 @@ export interface HostedRobot<Process extends RobotProcess> {
   /** For its restart, or its exit. No delayed job in Redis, because that would compare two clocks. */
   cancelTimer?: Cancel;
   readonly restartPolicy: RestartPolicy;
-  /** The highest boot number known here. */
-  boot: number;
+  /** The highest generation number known here. */
+  generation: number;
   /** Its initial share, restored when Redis has lost its data. */
   share?: Uint8Array | undefined;
   /** How long a command wants it to stay down at least. */
@@ -48,7 +48,7 @@ export interface HostedRobot<Process extends RobotProcess> {
   unheldSinceMs?: number | undefined;
 }
 
-export interface HostedRobotsOptions extends Surroundings {
+export interface HostedRobotsOptions extends Environment {
   /** Releases a robot's lease and requests its start by any host with room. */
   readonly giveAway: (robot: RobotId) => void;
 }
@@ -68,7 +68,7 @@ export class HostedRobots<Process extends RobotProcess> {
   of(robot: RobotId): HostedRobot<Process> {
     let it = this.#records.get(robot);
     if (it === undefined) {
-      it = { robot, state: "absent", restartPolicy: new RestartPolicy(), boot: 0, downMs: 0 };
+      it = { robot, state: "absent", restartPolicy: new RestartPolicy(), generation: 0, downMs: 0 };
       this.#records.set(robot, it);
     }
     return it;

@@ -14,7 +14,7 @@ export class LivingHosts {
   }
 
   /** Whether a host that shows this heartbeat now is alive. */
-  lives(host: string, beat: number, nowMs: number): boolean {
+  generations(host: string, beat: number, nowMs: number): boolean {
     const seen = this.#seen.get(host);
     if (seen?.beat !== beat) {
       this.#seen.set(host, { beat, sinceMs: nowMs });

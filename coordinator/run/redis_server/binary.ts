@@ -32,7 +32,8 @@ export function redisOnPath(env: NodeJS.ProcessEnv): RedisBinary | undefined {
 export function redisBelow(root: string, origin: string): RedisBinary | undefined {
   for (const server of SERVERS) {
     const path = join(root, "usr/bin", server);
-    if (isExecutable(path)) return { path, libraryPath: libraryFolders(root).join(":"), origin };
+    if (isExecutable(path))
+      return { path, libraryPath: libraryDirectories(root).join(":"), origin };
   }
   return undefined;
 }
@@ -57,10 +58,10 @@ export function environmentOf(binary: RedisBinary): NodeJS.ProcessEnv {
 }
 
 /** The multi-arch folders that the packages brought, such as `usr/lib/aarch64-linux-gnu`. */
-export function libraryFolders(root: string): string[] {
+export function libraryDirectories(root: string): string[] {
   return ["usr/lib", "lib"]
-    .map((folder) => join(root, folder))
-    .filter((folder) => existsSync(folder))
-    .flatMap((folder) => readdirSync(folder).map((name) => join(folder, name)))
-    .filter((folder) => /-linux-gnu\w*$/.test(folder));
+    .map((directory) => join(root, directory))
+    .filter((directory) => existsSync(directory))
+    .flatMap((directory) => readdirSync(directory).map((name) => join(directory, name)))
+    .filter((directory) => /-linux-gnu\w*$/.test(directory));
 }

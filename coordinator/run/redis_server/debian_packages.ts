@@ -13,7 +13,7 @@ import { promisify } from "node:util";
 export interface UnpackedProgram {
   /** Holds the folder, and what is unfinished. */
   readonly cacheDir: string;
-  readonly folderName: string;
+  readonly directoryName: string;
   /** What to unpack, with all that this system lacks for it. The first that the archives have counts. */
   readonly packages: readonly (readonly string[])[];
   /** Whether what was unpacked below `root` runs here. */
@@ -43,10 +43,10 @@ export async function unpackProgram(
   program: UnpackedProgram,
   env: NodeJS.ProcessEnv = process.env,
 ): Promise<string> {
-  const { cacheDir, folderName, packages, runs } = program;
-  const finished = join(cacheDir, folderName);
+  const { cacheDir, directoryName, packages, runs } = program;
+  const finished = join(cacheDir, directoryName);
   await mkdir(cacheDir, { recursive: true });
-  await removeAbandoned(cacheDir, folderName);
+  await removeAbandoned(cacheDir, directoryName);
   const work = await mkdtemp(`${finished}.part-`);
   try {
     const root = join(work, "root");
@@ -55,7 +55,7 @@ export async function unpackProgram(
     for (const archive of archives) {
       await run("dpkg-deb", ["-x", archive, root], EXTRACT_MS_MAX, env);
     }
-    if (!(await runs(root))) throw new Error(`the unpacked ${folderName} does not run here`);
+    if (!(await runs(root))) throw new Error(`the unpacked ${directoryName} does not run here`);
     // Another call may have been quicker.
     if (!(await runs(finished))) await replace(finished, root, join(work, "broken"));
   } finally {
@@ -87,9 +87,9 @@ async function download(
     const install = ["install", "--reinstall", "--no-install-recommends", "--download-only"];
     try {
       await run("apt-get", [...apt, ...install, ...names], DOWNLOAD_MS_MAX, env);
-      const folder = join(work, "cache/archives");
-      const files = (await readdir(folder)).filter((file) => file.endsWith(".deb"));
-      if (files.length > 0) return files.map((file) => join(folder, file));
+      const directory = join(work, "cache/archives");
+      const files = (await readdir(directory)).filter((file) => file.endsWith(".deb"));
+      if (files.length > 0) return files.map((file) => join(directory, file));
       reason ||= `apt-get downloads nothing for ${names.join(" ")}`;
     } catch (error) {
       reason ||= (error as Error).message;
@@ -121,13 +121,13 @@ async function replace(finished: string, root: string, broken: string): Promise<
   await rename(root, finished).catch(ignore("ENOTEMPTY", "EEXIST"));
 }
 
-async function removeAbandoned(cacheDir: string, folderName: string): Promise<void> {
+async function removeAbandoned(cacheDir: string, directoryName: string): Promise<void> {
   for (const name of await readdir(cacheDir)) {
-    if (!name.startsWith(`${folderName}.part-`)) continue;
-    const folder = join(cacheDir, name);
-    const changedMs = (await stat(folder).catch(() => undefined))?.mtimeMs;
+    if (!name.startsWith(`${directoryName}.part-`)) continue;
+    const directory = join(cacheDir, name);
+    const changedMs = (await stat(directory).catch(() => undefined))?.mtimeMs;
     if (changedMs === undefined || Date.now() - changedMs < ABANDONED_MS) continue;
-    await rm(folder, { recursive: true, force: true });
+    await rm(directory, { recursive: true, force: true });
   }
 }
 

@@ -56,9 +56,9 @@ const KILL_MS_MAX = 1_000;
 export async function spawnGuarded(
   binary: RedisBinary,
   args: readonly string[],
-  folder: string,
+  directory: string,
 ): Promise<Guarded> {
-  const guard = spawn("sh", ["-c", GUARD, "hearsay-redis-guard", folder, binary.path, ...args], {
+  const guard = spawn("sh", ["-c", GUARD, "hearsay-redis-guard", directory, binary.path, ...args], {
     env: environmentOf(binary),
     stdio: ["pipe", "pipe", "pipe"],
     // A session of its own: Ctrl-C reaches only us, and we need the server while we clean up.

@@ -77,27 +77,27 @@ async function startOnce(
   const { password, persistence } = options;
   const user = password === undefined ? "" : `:${encodeURIComponent(password)}@`;
   const url = `redis://${user}127.0.0.1:${port}`;
-  const folder = await mkdtemp(join(tmpdir(), "hearsay-redis-"));
+  const directory = await mkdtemp(join(tmpdir(), "hearsay-redis-"));
   let server: Guarded | undefined;
   try {
-    const args = serverArgs(port, persistence ?? folder, options);
-    server = await spawnGuarded(binary, args, folder);
+    const args = serverArgs(port, persistence ?? directory, options);
+    server = await spawnGuarded(binary, args, directory);
     const info = await untilReady(server, url, port);
     const { pid, exited } = server;
     return { url, port, pid, info, exited, stop: server.stop };
   } catch (error) {
     await server?.stop();
-    await rm(folder, { recursive: true, force: true });
+    await rm(directory, { recursive: true, force: true });
     throw error;
   }
 }
 
-function serverArgs(port: number, folder: string, options: PrivateServerOptions): string[] {
+function serverArgs(port: number, directory: string, options: PrivateServerOptions): string[] {
   const settings = {
     port: String(port),
     bind: "127.0.0.1",
     daemonize: "no",
-    dir: folder,
+    dir: directory,
     save: "",
     appendonly: options.persistence === undefined ? "no" : "yes",
     "maxmemory-policy": "noeviction",

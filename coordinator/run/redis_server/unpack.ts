@@ -27,7 +27,7 @@ export async function unpackRedis(
   log("No Redis here: unpacking one from the distribution's packages (nothing is installed)…");
   // Debian has the first, and newer releases have both.
   const packages = [["redis-server"], ["valkey-server"]];
-  await unpackProgram({ cacheDir, folderName: "redis", packages, runs }, env);
+  await unpackProgram({ cacheDir, directoryName: "redis", packages, runs }, env);
   return cachedRedis(cacheDir)!;
 }
 

@@ -9,8 +9,12 @@ import { UserError } from "../../../robots/platform/user_error.ts";
 import { type PageServer, servePages } from "../../ui/web/http_server.ts";
 
 /** @throws UserError when the run has left none, or the port is not to be had. */
-export async function serveReport(folder: string, port: number, host: string): Promise<PageServer> {
-  const path = join(folder, "report.html");
+export async function serveReport(
+  directory: string,
+  port: number,
+  host: string,
+): Promise<PageServer> {
+  const path = join(directory, "report.html");
   const page = await readFile(path).catch(() => {
     throw new UserError(
       `cannot show the run because it must have left a report: there is no ${path}`,

@@ -37,7 +37,7 @@ export interface WatchRunOptions {
   /** Whether people can kill robots and change faults on the page. */
   readonly control: boolean;
   /** Where this machine has the run's report, once it has ended. */
-  readonly folder?: string | undefined;
+  readonly directory?: string | undefined;
 }
 
 export interface WatchedRun extends PageServer {
@@ -54,7 +54,7 @@ export async function watchRun({
   run,
   redisUrl,
   control,
-  folder,
+  directory,
   ...at
 }: WatchRunOptions): Promise<WatchedRun> {
   const commands = connect(redisUrl, { role: "commands", name: "hearsay-page" });
@@ -100,7 +100,9 @@ export async function watchRun({
       const { winner } = live.tally;
       const end = winner === undefined ? "It has ended, and no robot has won" : `${winner} has won`;
       live.end(
-        folder === undefined ? end : `${end}; all of it is in ${resolve(folder, "report.html")}`,
+        directory === undefined
+          ? end
+          : `${end}; all of it is in ${resolve(directory, "report.html")}`,
       );
     };
     const followed = watch();

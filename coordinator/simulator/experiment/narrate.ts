@@ -24,7 +24,7 @@ export function narrate(step: SimulationStep, plan: FaultPlan): string {
 function told(step: SimulationStep, plan: FaultPlan): string {
   switch (step.kind) {
     case "life-began":
-      return `${robotName(step.robot)} begins life ${step.boot}${step.knows === undefined ? "" : ` and knows ${indexes(step.knows)}`}`;
+      return `${robotName(step.robot)} begins life ${step.generation}${step.knows === undefined ? "" : ` and knows ${indexes(step.knows)}`}`;
     case "life-ended":
       return `${robotName(step.robot)} dies: ${step.rule === undefined ? step.why : rule(step.rule, plan)}`;
     case "ticked":

@@ -37,7 +37,7 @@ export interface TallyData {
   readonly events: number;
   readonly messages: number;
   readonly payloads: number;
-  readonly lives: number;
+  readonly generations: number;
   readonly done: number;
   readonly earlyDone: number;
   readonly unconverged: number;
@@ -64,7 +64,7 @@ export class Tally {
   events = 0;
   messages = 0;
   payloads = 0;
-  lives = 0;
+  generations = 0;
   /** Robots that said "done", and those that said it while another still lacked a word. */
   done = 0;
   earlyDone = 0;
@@ -118,7 +118,7 @@ export class Tally {
     this.events += outcome.events;
     this.messages += outcome.messages;
     this.payloads += outcome.payloads;
-    this.lives += outcome.lives;
+    this.generations += outcome.generations;
     this.done += outcome.done;
     this.earlyDone += outcome.earlyDone;
     this.#trace = outcome.traceHash;
@@ -138,7 +138,7 @@ export class Tally {
     this.events += other.events;
     this.messages += other.messages;
     this.payloads += other.payloads;
-    this.lives += other.lives;
+    this.generations += other.generations;
     this.done += other.done;
     this.earlyDone += other.earlyDone;
     this.unconverged += other.unconverged;
@@ -152,14 +152,23 @@ export class Tally {
   }
 
   toData(): TallyData {
-    const { runs, events, messages, payloads, lives, done, earlyDone, unconverged, failures } =
-      this;
+    const {
+      runs,
+      events,
+      messages,
+      payloads,
+      generations,
+      done,
+      earlyDone,
+      unconverged,
+      failures,
+    } = this;
     return {
       runs,
       events,
       messages,
       payloads,
-      lives,
+      generations,
       done,
       earlyDone,
       unconverged,

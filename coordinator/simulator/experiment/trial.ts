@@ -33,7 +33,7 @@ export function trial(
       rounds: undefined,
       messages: 0,
       payloads: 0,
-      lives: 0,
+      generations: 0,
       fired: scenario.plan.rules.map(() => 0),
       earlyDone: 0,
       done: 0,

@@ -28,7 +28,7 @@ export interface RobotView {
   readonly index: number;
   readonly id: RobotId;
   /** Its incarnation, from 1. */
-  readonly boot: number;
+  readonly generation: number;
   readonly known: Bitset;
   word(index: number): Uint8Array | undefined;
   /** The time of its own clock. */
@@ -61,9 +61,9 @@ export interface Checker<View = RobotView, Sent = SecretMessage> {
   readonly name: string;
   readonly violations: readonly Violation[];
   /** An incarnation begins; `robot.known` is its share. */
-  lifeBegan?(robot: View, atMs: number): void;
+  generationStarted?(robot: View, atMs: number): void;
   /** An incarnation ended: it crashed, or `panicked` because of a broken invariant. */
-  lifeEnded?(robot: View, panicked: boolean, atMs: number): void;
+  generationEnded?(robot: View, panicked: boolean, atMs: number): void;
   /** A robot is about to tick; the messages that it sends follow. */
   ticking?(robot: View, atMs: number): void;
   ticked?(robot: View, atMs: number): void;

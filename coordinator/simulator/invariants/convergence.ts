@@ -10,24 +10,24 @@ import { listed } from "../../../robots/engine/format.ts";
 
 export class Convergence extends Findings implements Checker {
   readonly #words: number;
-  readonly #lives: Uint8Array;
+  readonly #generations: Uint8Array;
   /** 1 for each robot that has reported "done" in this incarnation. */
   readonly #done: Uint8Array;
 
   constructor({ robots, words }: Truth) {
     super("convergence");
     this.#words = words.length;
-    this.#lives = new Uint8Array(robots);
+    this.#generations = new Uint8Array(robots);
     this.#done = new Uint8Array(robots);
   }
 
-  lifeBegan({ index }: RobotView): void {
-    this.#lives[index] = 1;
+  generationStarted({ index }: RobotView): void {
+    this.#generations[index] = 1;
     this.#done[index] = 0;
   }
 
-  lifeEnded({ index }: RobotView): void {
-    this.#lives[index] = 0;
+  generationEnded({ index }: RobotView): void {
+    this.#generations[index] = 0;
   }
 
   done({ index }: RobotView): void {
@@ -35,8 +35,8 @@ export class Convergence extends Findings implements Checker {
   }
 
   ended(robots: readonly RobotView[], atMs: number): void {
-    const views: (RobotView | undefined)[] = Array.from({ length: this.#lives.length });
-    for (const robot of robots) if (this.#lives[robot.index]) views[robot.index] = robot;
+    const views: (RobotView | undefined)[] = Array.from({ length: this.#generations.length });
+    for (const robot of robots) if (this.#generations[robot.index]) views[robot.index] = robot;
     const behind: string[] = [];
     let last = -1;
     for (const [index, view] of views.entries()) {

@@ -60,11 +60,11 @@ export class ExchangeModel extends Findings implements Checker {
     this.#writtenTo = new Int32Array(robots);
   }
 
-  lifeBegan({ index, id }: RobotView): void {
+  generationStarted({ index, id }: RobotView): void {
     this.#ids[index] = id;
   }
 
-  lifeEnded(): void {
+  generationEnded(): void {
     this.#actor = NO_ROBOT;
     this.#message = undefined;
   }

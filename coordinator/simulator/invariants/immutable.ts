@@ -28,7 +28,7 @@ export class Immutable extends Findings implements Checker {
     this.#counts = new Int32Array(robots).fill(NONE);
   }
 
-  lifeBegan(robot: RobotView, atMs: number): void {
+  generationStarted(robot: RobotView, atMs: number): void {
     const { known, index } = robot;
     let count = 0;
     let last = -1;
@@ -42,7 +42,7 @@ export class Immutable extends Findings implements Checker {
     this.#compareCount(robot, count, atMs);
   }
 
-  lifeEnded(robot: RobotView, panicked: boolean, atMs: number): void {
+  generationEnded(robot: RobotView, panicked: boolean, atMs: number): void {
     if (panicked && this.#contradiction === NONE) {
       const name = robotName(robot.index);
       const what = `${name} must end over a contradiction only: has ended by itself without one`;

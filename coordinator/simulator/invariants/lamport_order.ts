@@ -20,7 +20,7 @@ export class LamportOrder extends Findings implements Checker {
     this.#highest = new Uint32Array(robots);
   }
 
-  lifeBegan(robot: RobotView): void {
+  generationStarted(robot: RobotView): void {
     this.#highest[robot.index] = 0;
   }
 

@@ -13,7 +13,7 @@ export class MessageIds extends Findings implements Checker {
   readonly #robots: number;
   readonly #ids: (RobotId | undefined)[];
   /** The number of each robot's present or last life; 0 before the first. */
-  readonly #boots: Int32Array;
+  readonly #generations: Int32Array;
   /** Messages sent in that incarnation. */
   readonly #seqs: Int32Array;
 
@@ -21,19 +21,19 @@ export class MessageIds extends Findings implements Checker {
     super("message_ids");
     this.#robots = robots;
     this.#ids = Array.from({ length: robots });
-    this.#boots = new Int32Array(robots);
+    this.#generations = new Int32Array(robots);
     this.#seqs = new Int32Array(robots);
   }
 
-  lifeBegan(robot: RobotView, atMs: number): void {
-    const { index, boot, id } = robot;
-    const last = this.#boots[index]!;
-    if (boot <= last) {
-      const what = `${robotName(index)} must count its lives upwards: life ${boot} follows life ${last}`;
+  generationStarted(robot: RobotView, atMs: number): void {
+    const { index, generation, id } = robot;
+    const last = this.#generations[index]!;
+    if (generation <= last) {
+      const what = `${robotName(index)} must count its lives upwards: life ${generation} follows life ${last}`;
       this.report(atMs, index, what);
     }
     this.#ids[index] = id;
-    this.#boots[index] = boot;
+    this.#generations[index] = generation;
     this.#seqs[index] = 0;
   }
 
@@ -42,7 +42,7 @@ export class MessageIds extends Findings implements Checker {
     const seq = this.#seqs[index]! + 1;
     const right =
       message.seq === seq &&
-      message.boot === this.#boots[index] &&
+      message.generation === this.#generations[index] &&
       message.from === this.#ids[index] &&
       to !== index &&
       to >= 0 &&
@@ -58,7 +58,7 @@ export class MessageIds extends Findings implements Checker {
     if (!(to >= 0 && to < this.#robots)) {
       return `${name} must send to robots 1 to ${this.#robots}: sent to ${to + 1}`;
     }
-    const due = `${id}-${this.#boots[index]}-${seq}`;
-    return `${name} must name its next message ${due}: named it ${message.from}-${message.boot}-${message.seq}`;
+    const due = `${id}-${this.#generations[index]}-${seq}`;
+    return `${name} must name its next message ${due}: named it ${message.from}-${message.generation}-${message.seq}`;
   }
 }

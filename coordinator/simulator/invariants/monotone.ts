@@ -26,7 +26,7 @@ export class Monotone extends Findings implements Checker {
     this.#shares = Array.from({ length: robots });
   }
 
-  lifeBegan(robot: RobotView, atMs: number): void {
+  generationStarted(robot: RobotView, atMs: number): void {
     const { index, known } = robot;
     const seen = known.clone();
     const share = this.#shares[index];
@@ -47,7 +47,7 @@ export class Monotone extends Findings implements Checker {
     }
   }
 
-  lifeEnded(robot: RobotView, panicked: boolean, atMs: number): void {
+  generationEnded(robot: RobotView, panicked: boolean, atMs: number): void {
     // A message over which it ends must have changed nothing.
     if (panicked) this.#update = undefined;
     this.#look(robot, atMs);

@@ -35,7 +35,7 @@ export class NoLostWord extends Findings implements Checker {
     this.#unseen = robots;
   }
 
-  lifeBegan({ index, known }: RobotView, atMs: number): void {
+  generationStarted({ index, known }: RobotView, atMs: number): void {
     const first = !this.#shareSeen[index];
     let last = -1;
     // Ends the loop if the bitset is wrong.
@@ -47,7 +47,7 @@ export class NoLostWord extends Findings implements Checker {
     this.#see(index, atMs);
   }
 
-  lifeEnded({ index }: RobotView, _panicked: boolean, atMs: number): void {
+  generationEnded({ index }: RobotView, _panicked: boolean, atMs: number): void {
     this.#release(index, KNOWN, "died", atMs);
   }
 

@@ -27,7 +27,7 @@ export class PrematureWinner extends Findings implements Checker {
     this.#done = new Uint8Array(robots);
   }
 
-  lifeBegan(robot: RobotView): void {
+  generationStarted(robot: RobotView): void {
     const { index } = robot;
     this.#done[index] = 0;
     this.#counts[index] = robot.known.count;

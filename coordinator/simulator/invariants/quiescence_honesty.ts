@@ -37,12 +37,12 @@ export class QuiescenceHonesty extends Findings implements Checker {
     return this.#earlyCount;
   }
 
-  lifeBegan({ index, known }: RobotView): void {
+  generationStarted({ index, known }: RobotView): void {
     if (this.#shares[index]! < 0) this.#shares[index] = known.count;
     this.#set(index, known.count);
   }
 
-  lifeEnded({ index }: RobotView): void {
+  generationEnded({ index }: RobotView): void {
     this.#set(index, this.#shares[index]!);
   }
 

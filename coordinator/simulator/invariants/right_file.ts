@@ -18,7 +18,7 @@ export class RightFile extends Findings implements Checker {
     this.#done = new Uint8Array(robots);
   }
 
-  lifeBegan({ index }: RobotView): void {
+  generationStarted({ index }: RobotView): void {
     this.#done[index] = 0;
   }
 

@@ -14,7 +14,7 @@ const NEVER = -1;
 
 export class SingleWinner extends Findings implements Checker {
   /** 1 where each robot lives, and what it has done in this life. */
-  readonly #lives: Uint8Array;
+  readonly #generations: Uint8Array;
   readonly #done: Uint8Array;
   readonly #stands: Uint8Array;
   readonly #wrote: Uint8Array;
@@ -31,7 +31,7 @@ export class SingleWinner extends Findings implements Checker {
 
   constructor({ robots }: Truth) {
     super("single_winner");
-    this.#lives = new Uint8Array(robots);
+    this.#generations = new Uint8Array(robots);
     this.#done = new Uint8Array(robots);
     this.#stands = new Uint8Array(robots);
     this.#wrote = new Uint8Array(robots);
@@ -39,15 +39,15 @@ export class SingleWinner extends Findings implements Checker {
     this.#won = new Int32Array(robots).fill(NEVER);
   }
 
-  lifeBegan({ index }: RobotView): void {
-    this.#lives[index] = 1;
+  generationStarted({ index }: RobotView): void {
+    this.#generations[index] = 1;
     this.#done[index] = 0;
     this.#stands[index] = 0;
     this.#wrote[index] = 0;
   }
 
-  lifeEnded({ index }: RobotView): void {
-    this.#lives[index] = 0;
+  generationEnded({ index }: RobotView): void {
+    this.#generations[index] = 0;
   }
 
   done({ index }: RobotView): void {
@@ -86,7 +86,7 @@ export class SingleWinner extends Findings implements Checker {
   }
 
   ended(_robots: readonly RobotView[], atMs: number): void {
-    const all = this.#done.every((done, index) => done === 1 && this.#lives[index] === 1);
+    const all = this.#done.every((done, index) => done === 1 && this.#generations[index] === 1);
     if (!this.#healed || !all || this.#files > 0) return;
     this.report(atMs, -1, "the file must be written when every robot is done: nobody has");
   }

@@ -13,7 +13,7 @@ import { counted, listed } from "../../../robots/engine/format.ts";
 export const BACK_MS_MAX = 10_000;
 
 export class Supervision extends Findings implements Checker {
-  readonly #lives: Uint8Array;
+  readonly #generations: Uint8Array;
   /** Since when each robot has been down. */
   readonly #awayMs: Float64Array;
   readonly #counts: Int32Array;
@@ -21,14 +21,14 @@ export class Supervision extends Findings implements Checker {
 
   constructor({ robots }: Truth) {
     super("supervision");
-    this.#lives = new Uint8Array(robots);
+    this.#generations = new Uint8Array(robots);
     this.#awayMs = new Float64Array(robots);
     this.#counts = new Int32Array(robots);
   }
 
-  lifeBegan({ index, known }: RobotView, atMs: number): void {
+  generationStarted({ index, known }: RobotView, atMs: number): void {
     const name = robotName(index);
-    if (this.#lives[index]) {
+    if (this.#generations[index]) {
       this.report(atMs, index, `${name} must live one life at a time: began another`);
     }
     const awayMs = this.#healedMs === undefined ? 0 : atMs - this.#missedSince(index);
@@ -36,12 +36,12 @@ export class Supervision extends Findings implements Checker {
       const what = `${name} must be back ${BACK_MS_MAX} ms after all faults: was after ${awayMs} ms`;
       this.report(atMs, index, what);
     }
-    this.#lives[index] = 1;
+    this.#generations[index] = 1;
     this.#counts[index] = known.count;
   }
 
-  lifeEnded({ index }: RobotView, _panicked: boolean, atMs: number): void {
-    this.#lives[index] = 0;
+  generationEnded({ index }: RobotView, _panicked: boolean, atMs: number): void {
+    this.#generations[index] = 0;
     this.#awayMs[index] = atMs;
   }
 
@@ -61,7 +61,7 @@ export class Supervision extends Findings implements Checker {
   }
 
   ended(_robots: readonly RobotView[], atMs: number): void {
-    const away = [...this.#lives.keys()].filter((index) => !this.#lives[index]);
+    const away = [...this.#generations.keys()].filter((index) => !this.#generations[index]);
     if (away.length === 0) return;
     const names = away.map(
       (index) => `${robotName(index)} for ${atMs - this.#missedSince(index)} ms`,

@@ -61,12 +61,12 @@ export class Watch<View = RobotView, Sent = SecretMessage> implements Required<
     return this.#violations;
   }
 
-  lifeBegan(robot: View, atMs: number): void {
-    for (const checker of this.#checkers) checker.lifeBegan?.(robot, atMs);
+  generationStarted(robot: View, atMs: number): void {
+    for (const checker of this.#checkers) checker.generationStarted?.(robot, atMs);
   }
 
-  lifeEnded(robot: View, panicked: boolean, atMs: number): void {
-    for (const checker of this.#checkers) checker.lifeEnded?.(robot, panicked, atMs);
+  generationEnded(robot: View, panicked: boolean, atMs: number): void {
+    for (const checker of this.#checkers) checker.generationEnded?.(robot, panicked, atMs);
   }
 
   ticking(robot: View, atMs: number): void {

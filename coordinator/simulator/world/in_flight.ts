@@ -20,7 +20,7 @@ export class InFlight<Summary, Update> {
   #used = 0;
   #from = new Int32Array(MESSAGES_FIRST);
   #to = new Int32Array(MESSAGES_FIRST);
-  #boots = new Int32Array(MESSAGES_FIRST);
+  #generations = new Int32Array(MESSAGES_FIRST);
   #seqs = new Int32Array(MESSAGES_FIRST);
   #lamports = new Uint32Array(MESSAGES_FIRST);
   #flags = new Uint8Array(MESSAGES_FIRST);
@@ -48,7 +48,7 @@ export class InFlight<Summary, Update> {
     const slot = this.#allocate();
     this.#from[slot] = from;
     this.#to[slot] = to;
-    this.#boots[slot] = message.boot;
+    this.#generations[slot] = message.generation;
     this.#seqs[slot] = message.seq;
     this.#lamports[slot] = message.lamport;
     this.#flags[slot] = (message.wantsUpdate ? WANTS : 0) | (message.offersUpdate ? OFFERS : 0);
@@ -68,7 +68,7 @@ export class InFlight<Summary, Update> {
 
   /** The id that its sender has given to a message. */
   messageId(slot: number, from: RobotId): MessageId {
-    return messageId({ from, boot: this.#boots[slot]!, seq: this.#seqs[slot]! });
+    return messageId({ from, generation: this.#generations[slot]!, seq: this.#seqs[slot]! });
   }
 
   bytes(slot: number): Uint8Array | undefined {
@@ -79,7 +79,7 @@ export class InFlight<Summary, Update> {
   load(slot: number, from: RobotId, into: Draft<Summary, Update>): void {
     const flags = this.#flags[slot]!;
     into.from = from;
-    into.boot = this.#boots[slot]!;
+    into.generation = this.#generations[slot]!;
     into.seq = this.#seqs[slot]!;
     into.lamport = this.#lamports[slot]!;
     into.wantsUpdate = (flags & WANTS) !== 0;
@@ -118,7 +118,7 @@ export class InFlight<Summary, Update> {
     const size = this.#next.length * 2;
     this.#from = grown(this.#from, new Int32Array(size));
     this.#to = grown(this.#to, new Int32Array(size));
-    this.#boots = grown(this.#boots, new Int32Array(size));
+    this.#generations = grown(this.#generations, new Int32Array(size));
     this.#seqs = grown(this.#seqs, new Int32Array(size));
     this.#lamports = grown(this.#lamports, new Uint32Array(size));
     this.#flags = grown(this.#flags, new Uint8Array(size));

@@ -73,22 +73,23 @@ export class InboxDelivery {
     this.#inboxes.add(robot, slot);
     witness.queued(robot, backlog + 1);
     // If the inbox was empty, the message is next; the others follow.
-    if (backlog === 0 && acts(robot)) this.#serveLater(robot, population.boots[robot]!, nowUs);
+    if (backlog === 0 && acts(robot))
+      this.#serveLater(robot, population.generations[robot]!, nowUs);
   }
 
   /** Delivers the rest of an inbox. */
   #goOn(robot: number, nowUs: number): void {
     if (this.#inboxes.backlog(robot) === 0) return;
-    this.#serveLater(robot, this.#options.population.boots[robot]!, nowUs);
+    this.#serveLater(robot, this.#options.population.generations[robot]!, nowUs);
   }
 
-  #serveLater(robot: number, boot: number, nowUs: number): void {
+  #serveLater(robot: number, generation: number, nowUs: number): void {
     const { faults, wheel } = this.#options;
     wheel.schedule(
       nowUs + Math.max(faults.slowUs(robot, nowUs), SOON_US),
       EVENT.serve,
       robot,
-      boot,
+      generation,
     );
   }
 }

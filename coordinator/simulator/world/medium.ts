@@ -18,7 +18,7 @@ import { type TimingWheel, WHEEL_US_MAX } from "./timing_wheel.ts";
 import type { SimulationObserver } from "./observer.ts";
 
 /** Message numbers of one life: the lives of a robot must not share draws. */
-const LIFE_MESSAGES = 1 << 22;
+const GENERATION_MESSAGES = 1 << 22;
 
 /** Reused for every message, for the fault layer. */
 type MutablePassage = { -readonly [K in keyof MessageContext]: MessageContext[K] };
@@ -163,6 +163,6 @@ export class Medium<Summary, Update> {
 }
 
 /** A number that no other message of its sender has. */
-function sequence({ boot, seq }: Message<unknown, unknown>): number {
-  return (seq + Math.imul(boot - 1, LIFE_MESSAGES)) | 0;
+function sequence({ generation, seq }: Message<unknown, unknown>): number {
+  return (seq + Math.imul(generation - 1, GENERATION_MESSAGES)) | 0;
 }

@@ -11,12 +11,12 @@ import { type TimingWheel, WHEEL_US_MAX } from "./timing_wheel.ts";
 
 interface NodeTimer {
   readonly robot: number;
-  readonly boot: number;
+  readonly generation: number;
   readonly action: (nowMs: number) => void;
 }
 
 export interface NodeTimersOptions {
-  readonly population: Pick<Nodes, "boots">;
+  readonly population: Pick<Nodes, "generations">;
   readonly wheel: TimingWheel;
   readonly acts: (robot: number) => boolean;
   /** Runs the action of a node's timer. */
@@ -39,7 +39,7 @@ export class NodeTimers {
     const id = (this.#last += 1);
     // It would be due after the end of the simulation.
     if (!(atUs <= WHEEL_US_MAX)) return () => {};
-    this.#set.set(id, { robot, boot: population.boots[robot]!, action });
+    this.#set.set(id, { robot, generation: population.generations[robot]!, action });
     wheel.schedule(atUs, EVENT.timer, id, 0);
     return () => void this.#set.delete(id);
   }
@@ -48,13 +48,13 @@ export class NodeTimers {
     const { population, acts, call } = this.#options;
     const timer = this.#set.get(id);
     if (timer === undefined) return;
-    const { robot, boot, action } = timer;
-    if (population.boots[robot] === boot && !acts(robot)) {
+    const { robot, generation, action } = timer;
+    if (population.generations[robot] === generation && !acts(robot)) {
       this.#held.push(id);
       return;
     }
     this.#set.delete(id);
-    if (population.boots[robot] === boot) call(robot, action);
+    if (population.generations[robot] === generation) call(robot, action);
   }
 
   resume(robot: number, nowUs: number): void {

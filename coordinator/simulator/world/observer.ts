@@ -100,16 +100,17 @@ export class SimulationObserver<Summary = SecretSummary, Update = SecretUpdate, 
     return this.#watch?.violations ?? [];
   }
 
-  began(robot: number, boot: number): void {
-    this.#hash.add(MARK.began, robot ^ (boot << 20), this.#nowUs);
-    this.#watch?.lifeBegan(this.#views[robot]!, this.#nowMs);
-    if (this.#recorder) this.#record({ kind: "life-began", robot, boot, ...this.#knows(robot) });
+  began(robot: number, generation: number): void {
+    this.#hash.add(MARK.began, robot ^ (generation << 20), this.#nowUs);
+    this.#watch?.generationStarted(this.#views[robot]!, this.#nowMs);
+    if (this.#recorder)
+      this.#record({ kind: "life-began", robot, generation, ...this.#knows(robot) });
   }
 
   /** @param rule The rule that ended the life, if one did. */
   ended(robot: number, panicked: boolean, why: string, rule: number | undefined): void {
     this.#hash.add(MARK.ended, robot, this.#nowUs);
-    this.#watch?.lifeEnded(this.#views[robot]!, panicked, this.#nowMs);
+    this.#watch?.generationEnded(this.#views[robot]!, panicked, this.#nowMs);
     if (this.#recorder) {
       this.#record({ kind: "life-ended", robot, why, ...(rule !== undefined && { rule }) });
     }

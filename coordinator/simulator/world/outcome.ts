@@ -22,7 +22,7 @@ export interface SimulationOutcome {
   /** Of all messages, if every one was encoded. */
   readonly bytes?: number;
   /** Incarnations, including the first ones. */
-  readonly lives: number;
+  readonly generations: number;
   /** How often each rule of the plan fired, by its index. */
   readonly fired: readonly number[];
   /**
@@ -49,7 +49,7 @@ export function outcomeOf<Summary, Update, View>(
     messages: world.medium.messages,
     payloads: world.medium.payloads,
     ...(world.medium.bytes > 0 && { bytes: world.medium.bytes }),
-    lives: world.lives.begun,
+    generations: world.generations.begun,
     fired: faults.injector.fired,
     ...quiescence,
     violations: witness.violations,

@@ -43,7 +43,7 @@ export interface Population<Summary, Update, View> {
   /** A hash of each name, for draws: a node has the same luck in a smaller world. */
   readonly keys: Int32Array;
   /** Incarnations so far. */
-  readonly boots: Int32Array;
+  readonly generations: Int32Array;
   /** The node, while it runs. */
   robot(index: number): Actor<Summary, Update> | undefined;
   /** Looks at the memory of a node, at its first part and then at its second, and changes nothing. */
@@ -70,5 +70,5 @@ export interface Population<Summary, Update, View> {
 /** The nodes of any system, where messages do not matter. */
 export type Nodes = Pick<
   Population<unknown, unknown, unknown>,
-  "size" | "ids" | "keys" | "boots" | "livedMs" | "begin" | "end" | "mayForget" | "forget"
+  "size" | "ids" | "keys" | "generations" | "livedMs" | "begin" | "end" | "mayForget" | "forget"
 >;

@@ -51,7 +51,7 @@ export class SimulatedProcesses {
     return this.#living === this.#states.length;
   }
 
-  lives(robot: number): boolean {
+  generations(robot: number): boolean {
     return this.#states[robot] !== DOWN;
   }
 
@@ -66,19 +66,22 @@ export class SimulatedProcesses {
     this.#states[robot] = UP;
     this.#living += 1;
     this.#begun += 1;
-    const boot = population.boots[robot]!;
-    witness.began(robot, boot);
+    const generation = population.generations[robot]!;
+    witness.began(robot, generation);
     began(robot, nowUs);
-    if (faults.healed || faults.lives.idle) return;
-    const death = faults.lives.deathAfterStart(robot, nowUs / 1000);
+    if (faults.healed || faults.generations.idle) return;
+    const death = faults.generations.deathAfterStart(robot, nowUs / 1000);
     if (death === undefined) return;
     this.#downMs.set(robot, death.downMs);
-    wheel.schedule(nowUs + us(death.afterMs), EVENT.die, robot, boot);
+    wheel.schedule(nowUs + us(death.afterMs), EVENT.die, robot, generation);
   }
 
-  /** Begins the life after the `boot`-th, if that has not happened yet. */
-  beginAfter(robot: number, boot: number, nowUs: number): void {
-    if (this.#states[robot] === DOWN && this.#options.population.boots[robot] === boot) {
+  /** Begins the life after the `generation`-th, if that has not happened yet. */
+  beginAfter(robot: number, generation: number, nowUs: number): void {
+    if (
+      this.#states[robot] === DOWN &&
+      this.#options.population.generations[robot] === generation
+    ) {
       this.begin(robot, nowUs);
     }
   }
@@ -96,21 +99,21 @@ export class SimulatedProcesses {
     this.#end(robot, true, why, undefined);
     let policy = this.#policies.get(robot);
     if (policy === undefined) this.#policies.set(robot, (policy = new RestartPolicy()));
-    draws.select(population.keys[robot]!, population.boots[robot], EVENT.begin);
+    draws.select(population.keys[robot]!, population.generations[robot], EVENT.begin);
     const delayMs = policy.died(livedMs, draws.next);
     if (delayMs !== undefined) this.#restart(robot, delayMs, nowUs);
   }
 
   /** A robot in a crash loop dies again. */
-  die(robot: number, boot: number, nowUs: number): void {
+  die(robot: number, generation: number, nowUs: number): void {
     const { population } = this.#options;
-    if (!this.lives(robot) || population.boots[robot] !== boot) return;
+    if (!this.generations(robot) || population.generations[robot] !== generation) return;
     this.crash(robot, this.#downMs.get(robot)!, "crash-loop", nowUs);
   }
 
-  resume(robot: number, boot: number, nowUs: number): void {
+  resume(robot: number, generation: number, nowUs: number): void {
     const { population, witness, resumed } = this.#options;
-    if (this.#states[robot] !== PAUSED || population.boots[robot] !== boot) return;
+    if (this.#states[robot] !== PAUSED || population.generations[robot] !== generation) return;
     this.#states[robot] = UP;
     this.#living += 1;
     witness.resumed(robot);
@@ -120,7 +123,7 @@ export class SimulatedProcesses {
   /** A process fault hits. Nothing happens to robots that it cannot hit now. */
   strike({ kind, rule, robot, forMs }: RuleFault, nowUs: number): void {
     const { population, witness, faults } = this.#options;
-    if (!this.lives(robot)) return;
+    if (!this.generations(robot)) return;
     if (kind === "pause") {
       if (this.acts(robot)) {
         faults.note(rule);
@@ -141,10 +144,10 @@ export class SimulatedProcesses {
 
   /** Resumes or restarts every robot that is paused or down. */
   heal(nowUs: number): void {
-    const { boots } = this.#options.population;
+    const { generations } = this.#options.population;
     for (let robot = 0; robot < this.#states.length; robot++) {
-      this.resume(robot, boots[robot]!, nowUs);
-      if (!this.lives(robot)) this.begin(robot, nowUs);
+      this.resume(robot, generations[robot]!, nowUs);
+      if (!this.generations(robot)) this.begin(robot, nowUs);
     }
   }
 
@@ -153,7 +156,7 @@ export class SimulatedProcesses {
     this.#states[robot] = PAUSED;
     this.#living -= 1;
     witness.paused(robot, rule);
-    wheel.schedule(nowUs + us(forMs), EVENT.resume, robot, population.boots[robot]!);
+    wheel.schedule(nowUs + us(forMs), EVENT.resume, robot, population.generations[robot]!);
   }
 
   #end(robot: number, panicked: boolean, why: string, rule: number | undefined): void {
@@ -167,7 +170,7 @@ export class SimulatedProcesses {
 
   #restart(robot: number, downMs: number, nowUs: number): void {
     const { wheel, population } = this.#options;
-    wheel.schedule(nowUs + us(downMs), EVENT.begin, robot, population.boots[robot]!);
+    wheel.schedule(nowUs + us(downMs), EVENT.begin, robot, population.generations[robot]!);
   }
 }
 

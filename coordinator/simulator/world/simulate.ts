@@ -93,14 +93,14 @@ function live<Summary, Update>(
     witness,
     wire,
     untilConverged,
-    publishing: (lives, nowUs) =>
+    publishing: (generations, nowUs) =>
       new ResultPublishing({
         population: secret,
         wheel,
         faults,
         witness,
-        crash: (robot, why) => lives.crash(robot, scenario.gossipMs, why, nowUs()),
-        wrong: (robot) => lives.panic(robot, "the whole is not the secret", nowUs()),
+        crash: (robot, why) => generations.crash(robot, scenario.gossipMs, why, nowUs()),
+        wrong: (robot) => generations.panic(robot, "the whole is not the secret", nowUs()),
       }),
   });
   world.run();

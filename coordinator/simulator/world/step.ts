@@ -6,7 +6,7 @@
 
 /** Robots are numbered from 0; times are milliseconds of true time since the run began. */
 export type SimulationStep = { readonly atMs: number } & (
-  | ({ readonly kind: "life-began"; readonly robot: number; readonly boot: number } & Knows)
+  | ({ readonly kind: "life-began"; readonly robot: number; readonly generation: number } & Knows)
   /** `rule`: the one that ended it, if one did. */
   | {
       readonly kind: "life-ended";

@@ -33,7 +33,7 @@ const PHASE = -1;
 export class World<Summary, Update, View> implements WorldEffects<Summary, Update> {
   readonly draft: Draft<Summary, Update> = emptyDraft();
   readonly medium: Medium<Summary, Update>;
-  readonly lives: SimulatedProcesses;
+  readonly generations: SimulatedProcesses;
   readonly #options: WorldOptions<Summary, Update, View>;
   readonly #robots: number;
   readonly #gossipUs: number;
@@ -87,10 +87,10 @@ export class World<Summary, Update, View> implements WorldEffects<Summary, Updat
       faults,
       witness,
       inFlight: this.medium.inFlight,
-      acts: (robot) => this.lives.acts(robot),
+      acts: (robot) => this.generations.acts(robot),
       receive: (slot) => this.#receive(slot),
     });
-    this.lives = new SimulatedProcesses({
+    this.generations = new SimulatedProcesses({
       population,
       wheel,
       witness,
@@ -106,13 +106,13 @@ export class World<Summary, Update, View> implements WorldEffects<Summary, Updat
     this.#timers = new NodeTimers({
       population,
       wheel,
-      acts: (robot) => this.lives.acts(robot),
+      acts: (robot) => this.generations.acts(robot),
       call: (robot, action) => {
         this.#acting = robot;
         action(faults.clockMs(robot, this.#nowUs));
       },
     });
-    this.#publishing = options.publishing?.(this.lives, () => this.#nowUs);
+    this.#publishing = options.publishing?.(this.generations, () => this.#nowUs);
   }
 
   get events(): number {
@@ -146,7 +146,7 @@ export class World<Summary, Update, View> implements WorldEffects<Summary, Updat
         if (witness.failed) this.#over = true;
       }
     }
-    witness.over((robot) => this.lives.lives(robot));
+    witness.over((robot) => this.generations.generations(robot));
   }
 
   send(to: RobotId, message: Message<Summary, Update>, position: number): void {
@@ -184,16 +184,16 @@ export class World<Summary, Update, View> implements WorldEffects<Summary, Updat
       return;
     }
     // Not at once, because it is in the middle of a tick.
-    const boot = this.#options.population.boots[robot]!;
-    this.#options.wheel.schedule(this.#nowUs + SOON_US, EVENT.victory, robot, boot);
+    const generation = this.#options.population.generations[robot]!;
+    this.#options.wheel.schedule(this.#nowUs + SOON_US, EVENT.victory, robot, generation);
   }
 
   #start(): void {
     const { wheel, scenario, faults } = this.#options;
     for (let robot = 0; robot < this.#robots; robot++) {
-      const lateMs = this.#healed ? 0 : faults.lives.lateStartMs(robot);
+      const lateMs = this.#healed ? 0 : faults.generations.lateStartMs(robot);
       if (lateMs > 0) wheel.schedule(Math.round(lateMs * 1000), EVENT.begin, robot, 0);
-      else this.lives.begin(robot, 0);
+      else this.generations.begin(robot, 0);
     }
     for (const [number, { atMs }] of faults.strikes.entries()) {
       wheel.schedule(Math.round(atMs * 1000), EVENT.strike, number, 0);
@@ -219,16 +219,16 @@ export class World<Summary, Update, View> implements WorldEffects<Summary, Updat
         if (this.#isNow(subject, detail)) this.#reception.serve(subject, nowUs);
         return;
       case EVENT.begin:
-        this.lives.beginAfter(subject, detail, nowUs);
+        this.generations.beginAfter(subject, detail, nowUs);
         return;
       case EVENT.strike:
         if (!this.#healed) this.#strike(this.#options.faults.strikes[subject]!);
         return;
       case EVENT.resume:
-        this.lives.resume(subject, detail, nowUs);
+        this.generations.resume(subject, detail, nowUs);
         return;
       case EVENT.die:
-        if (!this.#healed) this.lives.die(subject, detail, nowUs);
+        if (!this.#healed) this.generations.die(subject, detail, nowUs);
         return;
       case EVENT.heal:
         this.#heal();
@@ -245,30 +245,34 @@ export class World<Summary, Update, View> implements WorldEffects<Summary, Updat
   }
 
   /** Whether a robot acts and is in the life that an event was meant for. */
-  #isNow(robot: number, boot: number): boolean {
-    return this.#options.population.boots[robot] === boot && this.lives.acts(robot);
+  #isNow(robot: number, generation: number): boolean {
+    return (
+      this.#options.population.generations[robot] === generation && this.generations.acts(robot)
+    );
   }
 
   /** A robot takes the next step to publish its result; a paused one does so when it resumes. */
-  #victory(kind: number, robot: number, boot: number): void {
+  #victory(kind: number, robot: number, generation: number): void {
     const { wheel, population } = this.#options;
-    if (population.boots[robot] !== boot || !this.lives.lives(robot)) return;
-    if (!this.lives.acts(robot)) {
-      wheel.schedule(this.#nowUs + this.#gossipUs, kind, robot, boot);
+    if (population.generations[robot] !== generation || !this.generations.generations(robot))
+      return;
+    if (!this.generations.acts(robot)) {
+      wheel.schedule(this.#nowUs + this.#gossipUs, kind, robot, generation);
       return;
     }
     this.#acting = robot;
-    this.#publishing?.perform(kind, robot, boot, this.#nowUs);
+    this.#publishing?.perform(kind, robot, generation, this.#nowUs);
     this.#lookAround();
   }
 
-  #tickDue(robot: number, boot: number): void {
+  #tickDue(robot: number, generation: number): void {
     const { population, wheel, faults, witness } = this.#options;
-    if (population.boots[robot] !== boot || !this.lives.lives(robot)) return;
-    wheel.schedule(this.#nowUs + this.#gossipUs, EVENT.tick, robot, boot);
+    if (population.generations[robot] !== generation || !this.generations.generations(robot))
+      return;
+    wheel.schedule(this.#nowUs + this.#gossipUs, EVENT.tick, robot, generation);
     const tick = this.#ticks[robot]!++;
     // A paused robot misses its ticks.
-    if (!this.lives.acts(robot)) return;
+    if (!this.generations.acts(robot)) return;
     if (this.#skipped.size > 0 && this.#skipped.has(tickKey({ robot, tick }))) return;
     const slowUs = faults.slowUs(robot, this.#nowUs);
     if (slowUs === 0 && (this.#healed || faults.ticks.idle)) {
@@ -282,8 +286,8 @@ export class World<Summary, Update, View> implements WorldEffects<Summary, Updat
     for (let copy = 0; copy < ticks; copy++) {
       const soonUs = this.#nowUs + Math.max(lateUs, SOON_US);
       if (lateUs <= 0) this.#tick(robot, tick, copy);
-      else wheel.schedule(soonUs, EVENT.lateTick, robot, boot);
-      if (!this.lives.acts(robot)) return;
+      else wheel.schedule(soonUs, EVENT.lateTick, robot, generation);
+      if (!this.generations.acts(robot)) return;
     }
   }
 
@@ -324,7 +328,7 @@ export class World<Summary, Update, View> implements WorldEffects<Summary, Updat
       population.robot(robot)!.receive(message, nowMs, this, sender);
     } catch (error) {
       if (!(error instanceof InvariantViolation)) throw error;
-      this.lives.panic(robot, error.message, this.#nowUs);
+      this.generations.panic(robot, error.message, this.#nowUs);
       return;
     }
     witness.received(robot, message);
@@ -332,17 +336,17 @@ export class World<Summary, Update, View> implements WorldEffects<Summary, Updat
 
   #began(robot: number): void {
     const { population, wheel, scenario } = this.#options;
-    this.#peers.select(population.keys[robot]!, population.boots[robot], PHASE);
+    this.#peers.select(population.keys[robot]!, population.generations[robot], PHASE);
     // A crowd is spread evenly over the period, as hosts hand out ticks: neighbours in memory tick in turn.
     const spread =
       this.#robots >= CROWD ? (robot + this.#peers.next()) / this.#robots : this.#peers.next();
     const phaseUs = scenario.synchronous ? 0 : Math.floor(spread * this.#gossipUs);
-    const boot = population.boots[robot]!;
+    const generation = population.generations[robot]!;
     wheel.schedule(
       this.#nowUs + Math.max(phaseUs, this.#nowUs === 0 ? 0 : SOON_US),
       EVENT.tick,
       robot,
-      boot,
+      generation,
     );
     this.#reception.drain(robot, this.#nowUs);
     this.#acting = robot;
@@ -358,7 +362,7 @@ export class World<Summary, Update, View> implements WorldEffects<Summary, Updat
   }
 
   #strike(strike: RuleFault): void {
-    if (strike.kind !== "store-amnesia") this.lives.strike(strike, this.#nowUs);
+    if (strike.kind !== "store-amnesia") this.generations.strike(strike, this.#nowUs);
     else if (this.#publishing?.forget(this.#nowUs) === true) this.#options.faults.note(strike.rule);
   }
 
@@ -368,7 +372,7 @@ export class World<Summary, Update, View> implements WorldEffects<Summary, Updat
     this.#options.population.heal?.();
     this.medium.heal();
     this.#options.witness.healed();
-    this.lives.heal(this.#nowUs);
+    this.generations.heal(this.#nowUs);
     this.#lookAround();
   }
 

@@ -4,7 +4,7 @@
  * @module
  */
 import { FaultyClocks } from "../../../robots/faults/faulty_clocks.ts";
-import { LifeFaults } from "../../../robots/faults/life_faults.ts";
+import { LifecycleFaults } from "../../../robots/faults/life_faults.ts";
 import { type ProcessFault, schedulesOf } from "../../../robots/faults/process_schedule.ts";
 import { StoreFaults } from "../../../robots/faults/store_faults.ts";
 import { TickFaults } from "../../../robots/faults/tick_faults.ts";
@@ -20,7 +20,7 @@ export interface RuleFault extends ProcessFault {
 export class WorldFaults {
   readonly injector: FaultInjector;
   readonly ticks: TickFaults;
-  readonly lives: LifeFaults;
+  readonly generations: LifecycleFaults;
   readonly store: StoreFaults;
   /** What hits robots or the store at times of its own. */
   readonly strikes: readonly RuleFault[];
@@ -34,7 +34,7 @@ export class WorldFaults {
     this.injector = new FaultInjector(plan, seed, ids);
     const { note } = this.injector;
     this.ticks = new TickFaults(plan, seed, ids, note);
-    this.lives = new LifeFaults(plan, seed, ids, note);
+    this.generations = new LifecycleFaults(plan, seed, ids, note);
     this.store = new StoreFaults(plan, seed, ids, note);
     this.#clocks = new FaultyClocks(plan, seed, ids, note);
     this.strikes = schedulesOf(plan, seed, ids).flatMap(({ rule: { kind }, index, schedule }) =>
@@ -60,8 +60,8 @@ export class WorldFaults {
 
   /** How long a robot takes until it handles what has come now. */
   slowUs(robot: number, nowUs: number): number {
-    if (this.#healed || this.lives.idle) return 0;
-    return Math.round(this.lives.slowMs(robot, nowUs / 1000) * 1000);
+    if (this.#healed || this.generations.idle) return 0;
+    return Math.round(this.generations.slowMs(robot, nowUs / 1000) * 1000);
   }
 
   storeAway(robot: number, nowUs: number): boolean {

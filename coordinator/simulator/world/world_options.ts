@@ -16,7 +16,7 @@ export interface Publishing {
   /** Whether the result was published. */
   readonly announced: boolean;
   /** Performs an event of {@linkcode EVENT} that belongs to a living node. */
-  perform(kind: number, robot: number, boot: number, nowUs: number): void;
+  perform(kind: number, robot: number, generation: number, nowUs: number): void;
   /** Called when an incarnation has ended. */
   ended(robot: number): void;
   /** The store forgets; returns whether there was anything. */
@@ -34,5 +34,5 @@ export interface WorldOptions<Summary, Update, View> {
   /** Ends as soon as everyone knows everything, and not only when a winner has written the file. */
   readonly untilConverged: boolean;
   /** Absent: a robot that is done has nothing more to do. */
-  readonly publishing?: (lives: SimulatedProcesses, nowUs: () => number) => Publishing;
+  readonly publishing?: (generations: SimulatedProcesses, nowUs: () => number) => Publishing;
 }

@@ -72,10 +72,10 @@ export function wrapItems(
 }
 
 /** `line` with escape sequences. */
-export function renderLine(line: TerminalLine, colour: boolean): string {
+export function renderLine(line: TerminalLine, color: boolean): string {
   return line
     .map(({ text, style }) =>
-      colour && style !== undefined && text !== ""
+      color && style !== undefined && text !== ""
         ? styleText(style, text, { validateStream: false })
         : text,
     )

@@ -8,7 +8,7 @@ import { counted, grouped } from "../../../robots/engine/format.ts";
 import { bar, type Glyphs } from "./glyphs.ts";
 import { clipLine, type TerminalLine, renderLine, span } from "./line.ts";
 import { Painter } from "./painter.ts";
-import { canRedraw, glyphsOf, hasColour, type Output, type Terminal } from "./terminal.ts";
+import { canRedraw, glyphsOf, hasColor, type Output, type Terminal } from "./terminal.ts";
 
 const BAR_COLUMNS = 24;
 
@@ -41,21 +41,21 @@ export function progressOn(
   signals: Signals = process,
 ): ProgressView {
   if (!canRedraw(stream, env)) return { show: () => {}, close: () => {} };
-  return new ProgressBar(stream, glyphsOf(env), hasColour(stream, env), signals);
+  return new ProgressBar(stream, glyphsOf(env), hasColor(stream, env), signals);
 }
 
 class ProgressBar implements ProgressView {
   readonly #terminal: Terminal;
   readonly #glyphs: Glyphs;
-  readonly #colour: boolean;
+  readonly #color: boolean;
   readonly #painter: Painter;
   readonly #cursor: Cursor;
 
-  constructor(terminal: Terminal, glyphs: Glyphs, colour: boolean, signals: Signals) {
+  constructor(terminal: Terminal, glyphs: Glyphs, color: boolean, signals: Signals) {
     const write = (text: string): void => void terminal.write(text);
     this.#terminal = terminal;
     this.#glyphs = glyphs;
-    this.#colour = colour;
+    this.#color = color;
     this.#painter = new Painter(write);
     this.#cursor = new Cursor(write, () => this.#painter.leave(), signals);
   }
@@ -64,7 +64,7 @@ class ProgressBar implements ProgressView {
     this.#cursor.hide();
     const columns = this.#terminal.columns || COLUMNS_DEFAULT;
     const line = clipLine(progressLine(progress, this.#glyphs), columns - 1, this.#glyphs.ellipsis);
-    this.#painter.paint([renderLine(line, this.#colour)], columns);
+    this.#painter.paint([renderLine(line, this.#color)], columns);
   }
 
   close(): void {

@@ -27,7 +27,7 @@ export function canRedraw(output: Output, env: Environment): boolean {
 }
 
 /** Whether `output` is a terminal with colours, and NO_COLOR does not forbid them. */
-export function hasColour(output: Output, env: Environment): boolean {
+export function hasColor(output: Output, env: Environment): boolean {
   if (output.isTTY !== true || (env["NO_COLOR"] ?? "") !== "") return false;
   return output.hasColors?.(env) === true;
 }

@@ -20,7 +20,7 @@ const RETRY_MS = 1000;
 
 export class LiveFeed {
   /** Tells the numbers of this process from those of an earlier one at the same address. */
-  readonly #life = randomBytes(4).toString("hex");
+  readonly #generation = randomBytes(4).toString("hex");
   readonly #listeners = new Set<ServerResponse>();
   #history: string[] = [];
   #first = 0;
@@ -37,7 +37,7 @@ export class LiveFeed {
 
   /** @param value Must be JSON. */
   say(event: string, value: unknown): void {
-    const id = `${this.#life}-${this.#first + this.#history.length}`;
+    const id = `${this.#generation}-${this.#first + this.#history.length}`;
     const text = `id: ${id}\nevent: ${event}\ndata: ${JSON.stringify(value)}\n\n`;
     this.#history.push(text);
     this.#bytes += text.length;
@@ -83,8 +83,8 @@ export class LiveFeed {
 
   /** How many of the history a browser knows. */
   #missed(lastId = ""): number {
-    const [life, number] = lastId.split("-");
+    const [generation, number] = lastId.split("-");
     const known = Number(number) + 1 - this.#first;
-    return life === this.#life && known >= 0 ? known : 0;
+    return generation === this.#generation && known >= 0 ? known : 0;
   }
 }

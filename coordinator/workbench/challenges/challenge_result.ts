@@ -27,7 +27,7 @@ export interface SeedResult {
   readonly complaint: { readonly anomaly: string; readonly what: string } | undefined;
   readonly figures: Figures;
   /** Where everything lies; undefined when nothing was kept. */
-  readonly folder: string | undefined;
+  readonly directory: string | undefined;
 }
 
 export interface ChallengeResult {
@@ -42,14 +42,14 @@ export interface ChallengeResult {
   readonly done: readonly SeedResult[];
 }
 
-export function seedResult(outcome: TestOutcome, folder: string | undefined): SeedResult {
+export function seedResult(outcome: TestOutcome, directory: string | undefined): SeedResult {
   const [first] = outcome.complaints;
   return {
     seed: outcome.record.plan.seed,
     valid: outcome.valid,
     complaint: first === undefined ? undefined : { anomaly: first.anomaly, what: first.what },
     figures: figuresOf(outcome),
-    folder,
+    directory,
   };
 }
 

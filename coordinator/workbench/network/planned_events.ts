@@ -5,7 +5,7 @@
  * @module
  */
 import { describeRule } from "../../../robots/faults/describe.ts";
-import type { LifeFaults } from "../../../robots/faults/life_faults.ts";
+import type { LifecycleFaults } from "../../../robots/faults/life_faults.ts";
 import { isPartitionRule } from "../../../robots/faults/plan.ts";
 import type { RuleFault, WorldFaults } from "../../simulator/world/world_faults.ts";
 import { NS_PER_MS } from "../clock/clock.ts";
@@ -33,8 +33,8 @@ function partitions({ faults: { rules }, timeLimitMs }: Planned): FaultEvent[] {
   });
 }
 
-function strikes({ nodes }: Planned, { strikes: planned, lives }: WorldFaults): FaultEvent[] {
-  const all = planned.flatMap((strike) => deathsFrom(strike, lives));
+function strikes({ nodes }: Planned, { strikes: planned, generations }: WorldFaults): FaultEvent[] {
+  const all = planned.flatMap((strike) => deathsFrom(strike, generations));
   // Who is down or stands still is not struck again.
   const backMs = nodes.map(() => 0);
   const effective = all
@@ -62,12 +62,12 @@ const KILL = ["kill", "restart"] as const;
 const PAUSE = ["pause", "resume"] as const;
 
 /** A strike, and if it begins a crash loop the deaths that follow. */
-function deathsFrom(first: RuleFault, lives: LifeFaults): RuleFault[] {
+function deathsFrom(first: RuleFault, generations: LifecycleFaults): RuleFault[] {
   const deaths = [first];
   if (first.kind !== "crash-loop") return deaths;
   for (;;) {
     const { robot, atMs, forMs } = deaths.at(-1)!;
-    const next = lives.deathAfterStart(robot, atMs + forMs);
+    const next = generations.deathAfterStart(robot, atMs + forMs);
     if (next === undefined) return deaths;
     deaths.push({ ...first, atMs: atMs + forMs + next.afterMs, forMs: next.downMs });
   }

@@ -57,11 +57,11 @@ function tree(nodes: readonly string[], branches: number): Topology {
 }
 
 /** Places that do not exist are left out. */
-function graph(nodes: readonly string[], neighbours: (at: number) => Iterable<number>): Topology {
+function graph(nodes: readonly string[], neighbors: (at: number) => Iterable<number>): Topology {
   return Object.fromEntries(
     nodes.map((node, at) => [
       node,
-      Array.from(neighbours(at), (other) => nodes[other]).filter((other) => other !== undefined),
+      Array.from(neighbors(at), (other) => nodes[other]).filter((other) => other !== undefined),
     ]),
   );
 }

@@ -22,9 +22,9 @@ export function executable(bin: string, path: string = process.env["PATH"] ?? ""
     return realpathSync(here);
   }
   if (!bin.includes("/")) {
-    for (const folder of path.split(delimiter)) {
-      const file = join(folder, bin);
-      if (folder !== "" && isFile(file) && isExecutable(file)) return resolve(file);
+    for (const directory of path.split(delimiter)) {
+      const file = join(directory, bin);
+      if (directory !== "" && isFile(file) && isExecutable(file)) return resolve(file);
     }
     throw new UserError(
       `cannot run ${bin} because it must be a file here or a command: got neither`,

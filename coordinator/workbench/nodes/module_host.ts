@@ -36,7 +36,7 @@ const AT_ONCE_MAX = 100_000;
 const OWN_FRAMES =
   /^\s+at .*\/(robots\/(node|storage)|coordinator\/workbench|cli\/(workbench|glomers))\/[a-z_/]+\.[jt]s/;
 
-interface Life {
+interface Generation {
   readonly name: string;
   readonly node: LivingNode;
   readonly broke: (error: unknown) => void;
@@ -55,13 +55,13 @@ export function moduleHost(options: ModuleHostOptions): HostMaker {
 class ModuleHost implements NodeHost {
   readonly #options: ModuleHostOptions;
   readonly #events: HostEvents;
-  readonly #lives = new Map<string, Life>();
+  readonly #generations = new Map<string, Generation>();
   /** Lives of each node so far: each draws its own luck. */
   readonly #births = new Map<string, number>();
   /** What each node has written, in all its lives of this run. */
   readonly #disks = new Map<string, MemoryDisk>();
   /** The node whose code ran last: an unhandled rejection is attributed to it. */
-  #acting: Life | undefined;
+  #acting: Generation | undefined;
   readonly #run = currentRun();
 
   constructor(options: ModuleHostOptions, events: HostEvents) {
@@ -87,8 +87,8 @@ class ModuleHost implements NodeHost {
       }
     };
     const broke = (error: unknown): void => {
-      if (this.#lives.get(name) !== life) return;
-      this.#lives.delete(name);
+      if (this.#generations.get(name) !== generation) return;
+      this.#generations.delete(name);
       node.end();
       log(stackOf(error));
       const how = `its program broke: ${error instanceof Error ? error.message : String(error)}`;
@@ -103,7 +103,7 @@ class ModuleHost implements NodeHost {
       nowMs: () => this.#events.clockMs(name),
       random: seededRandom(`${seed}:${name}:${birth}`),
       after: (delayMs, action) =>
-        clock.at(clock.nowNs() + delayMs * NS_PER_MS, () => this.#happen(life, action)),
+        clock.at(clock.nowNs() + delayMs * NS_PER_MS, () => this.#happen(generation, action)),
       send: (message) => {
         sent += 1;
         // Serialized as by a real node: later changes of the object have no effect.
@@ -115,21 +115,29 @@ class ModuleHost implements NodeHost {
       log,
       broke,
     });
-    const life: Life = { name, node, broke, isPaused: false, momentNs: 0, atOnce: 0, held: [] };
-    this.#lives.set(name, life);
+    const generation: Generation = {
+      name,
+      node,
+      broke,
+      isPaused: false,
+      momentNs: 0,
+      atOnce: 0,
+      held: [],
+    };
+    this.#generations.set(name, generation);
   }
 
   deliver(name: string, envelope: Envelope): void {
-    const life = this.#lives.get(name);
-    if (life === undefined) return;
+    const generation = this.#generations.get(name);
+    if (generation === undefined) return;
     // Each receiver gets its own copy, which it may change.
     const { src, dest, body, line = stringifyJson({ src, dest, body }) } = envelope;
-    this.#happen(life, () => life.node.receive(parseJson(line) as Message));
+    this.#happen(generation, () => generation.node.receive(parseJson(line) as Message));
   }
 
   kill(name: string): Promise<void> {
-    this.#lives.get(name)?.node.end();
-    this.#lives.delete(name);
+    this.#generations.get(name)?.node.end();
+    this.#generations.delete(name);
     return Promise.resolve();
   }
 
@@ -138,48 +146,48 @@ class ModuleHost implements NodeHost {
   }
 
   pause(name: string): void {
-    const life = this.#lives.get(name);
-    if (life !== undefined) life.isPaused = true;
+    const generation = this.#generations.get(name);
+    if (generation !== undefined) generation.isPaused = true;
   }
 
   resume(name: string): void {
-    const life = this.#lives.get(name);
-    if (life === undefined) return;
-    life.isPaused = false;
-    const { held } = life;
-    life.held = [];
-    for (const action of held) this.#happen(life, action);
+    const generation = this.#generations.get(name);
+    if (generation === undefined) return;
+    generation.isPaused = false;
+    const { held } = generation;
+    generation.held = [];
+    for (const action of held) this.#happen(generation, action);
   }
 
   stop(): Promise<void> {
-    for (const { node } of this.#lives.values()) node.end();
-    this.#lives.clear();
+    for (const { node } of this.#generations.values()) node.end();
+    this.#generations.clear();
     process.off("unhandledRejection", this.#uncaught);
     return Promise.resolve();
   }
 
-  #happen(life: Life, action: () => void): void {
-    if (life.isPaused) {
-      life.held.push(action);
+  #happen(generation: Generation, action: () => void): void {
+    if (generation.isPaused) {
+      generation.held.push(action);
       return;
     }
-    if (this.#standsStill(life)) return;
-    this.#acting = life;
-    this.#options.acting?.(life.name);
+    if (this.#standsStill(generation)) return;
+    this.#acting = generation;
+    this.#options.acting?.(generation.name);
     action();
   }
 
   /** Whether so much has happened to it at this moment that time would never go on. */
-  #standsStill(life: Life): boolean {
+  #standsStill(generation: Generation): boolean {
     const nowNs = this.#options.clock.nowNs();
-    if (nowNs !== life.momentNs) {
-      life.momentNs = nowNs;
-      life.atOnce = 0;
+    if (nowNs !== generation.momentNs) {
+      generation.momentNs = nowNs;
+      generation.atOnce = 0;
     }
-    life.atOnce += 1;
-    if (life.atOnce <= AT_ONCE_MAX) return false;
+    generation.atOnce += 1;
+    if (generation.atOnce <= AT_ONCE_MAX) return false;
     const what = `it lets no time pass: ${AT_ONCE_MAX} messages and timers at the same moment`;
-    life.broke(new StandStill(what));
+    generation.broke(new StandStill(what));
     return true;
   }
 }

@@ -7,7 +7,7 @@ import { randomUUID } from "node:crypto";
 import { rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { makeFolders } from "../../../robots/storage/make_folders.ts";
+import { makeDirectories } from "../../../robots/storage/make_folders.ts";
 import type { Envelope } from "../network/envelope.ts";
 import { executable } from "./executable.ts";
 import type { BadOutput, NodeHost, HostEvents, HostMaker } from "./node_host.ts";
@@ -33,7 +33,7 @@ export interface ProcessHostOptions {
   readonly bin: string;
   readonly args: readonly string[];
   /** Gets `n0.log` and so on: what nodes write on stderr. It is made. @default none */
-  readonly logFolder?: string;
+  readonly logDirectory?: string;
   /** Hears the lines that nodes write for people, made printable. */
   readonly log?: (node: string, line: string) => void;
   /** Where nodes run. @default the system's folder for temporary files, as under Maelstrom */
@@ -47,7 +47,7 @@ export interface ProcessHostOptions {
  */
 export function processHost(options: ProcessHostOptions): HostMaker {
   const file = executable(options.bin);
-  if (options.logFolder !== undefined) makeFolders(options.logFolder);
+  if (options.logDirectory !== undefined) makeDirectories(options.logDirectory);
   return (events) => new ProcessHost(file, options, events);
 }
 
@@ -65,7 +65,7 @@ class ProcessHost implements NodeHost {
   /** Disks that each node has lost: the next one is another folder. */
   readonly #disksLost = new Map<string, number>();
   readonly #watchdog: Watchdog;
-  readonly #lives = new Map<string, NodeProcess>();
+  readonly #generations = new Map<string, NodeProcess>();
   readonly #logs = new Map<string, NodeLog>();
   readonly #badOutputs = new Map<string, number>();
   #births = 0;
@@ -83,7 +83,7 @@ class ProcessHost implements NodeHost {
     const { args, clock, dir = tmpdir() } = this.#options;
     void this.kill(node);
     const mark = `${this.#mark}${++this.#births}.`;
-    const life = new NodeProcess({
+    const generation = new NodeProcess({
       node,
       file: this.#file,
       args,
@@ -97,27 +97,27 @@ class ProcessHost implements NodeHost {
         send: (message, line) => this.#events.send(message, line, node),
         bad: (text, line, reason) => this.#bad(node, text, line, reason),
         crashed: (how, lastLines) => {
-          this.#forget(node, life);
-          void killMarked(life.mark);
+          this.#forget(node, generation);
+          void killMarked(generation.mark);
           this.#events.crashed({ node, atNs: clock.nowNs(), how, lastLines });
         },
       },
     });
-    this.#lives.set(node, life);
-    if (life.pid !== undefined) this.#watchdog.watch(life.pid);
+    this.#generations.set(node, generation);
+    if (generation.pid !== undefined) this.#watchdog.watch(generation.pid);
   }
 
   deliver(node: string, envelope: Envelope): void {
-    this.#lives.get(node)?.deliver(envelope);
+    this.#generations.get(node)?.deliver(envelope);
   }
 
   async kill(node: string): Promise<void> {
-    const life = this.#lives.get(node);
-    if (life === undefined) return;
-    const gone = life.kill();
-    await killMarked(life.mark);
+    const generation = this.#generations.get(node);
+    if (generation === undefined) return;
+    const gone = generation.kill();
+    await killMarked(generation.mark);
     await gone;
-    this.#forget(node, life);
+    this.#forget(node, generation);
   }
 
   forget(node: string): void {
@@ -125,20 +125,20 @@ class ProcessHost implements NodeHost {
   }
 
   unfinished(node: string): string {
-    return this.#lives.get(node)?.unfinished ?? "";
+    return this.#generations.get(node)?.unfinished ?? "";
   }
 
   pause(node: string): void {
-    this.#lives.get(node)?.pause();
+    this.#generations.get(node)?.pause();
   }
 
   resume(node: string): void {
-    this.#lives.get(node)?.resume();
+    this.#generations.get(node)?.resume();
   }
 
   async stop(): Promise<void> {
     this.#isOver = true;
-    const gone = [...this.#lives.values()].map((life) => life.kill());
+    const gone = [...this.#generations.values()].map((generation) => generation.kill());
     await killMarked(this.#mark);
     await Promise.all(gone);
     await rm(this.#disks, { recursive: true, force: true, maxRetries: 3 });
@@ -146,10 +146,10 @@ class ProcessHost implements NodeHost {
     await Promise.all([...this.#logs.values()].map((log) => log.close()));
   }
 
-  #forget(node: string, life: NodeProcess): void {
+  #forget(node: string, generation: NodeProcess): void {
     // It may live again already.
-    if (this.#lives.get(node) === life) this.#lives.delete(node);
-    if (life.pid !== undefined) this.#watchdog.forget(life.pid);
+    if (this.#generations.get(node) === generation) this.#generations.delete(node);
+    if (generation.pid !== undefined) this.#watchdog.forget(generation.pid);
   }
 
   #bad(node: string, text: string, line: number, reason: string): void {
@@ -163,11 +163,13 @@ class ProcessHost implements NodeHost {
   }
 
   #logOf(node: string): NodeLog {
-    const { logFolder, log } = this.#options;
+    const { logDirectory, log } = this.#options;
     let known = this.#logs.get(node);
     if (known === undefined) {
       known = new NodeLog({
-        ...(logFolder === undefined ? {} : { file: join(logFolder, `${fileName(node)}.log`) }),
+        ...(logDirectory === undefined
+          ? {}
+          : { file: join(logDirectory, `${fileName(node)}.log`) }),
         ...(log === undefined ? {} : { line: (line: string) => log(node, line) }),
       });
       this.#logs.set(node, known);

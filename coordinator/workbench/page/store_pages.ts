@@ -66,7 +66,7 @@ export function runsPage(runs: readonly RunSummary[], { workload, verdict }: Fil
 }
 
 /** The files of a folder; names of folders end in `/`. */
-export function folderPage(path: readonly string[], names: readonly string[]): string {
+export function directoryPage(path: readonly string[], names: readonly string[]): string {
   return page(
     path.join(" / "),
     html`<p><a href="/">All runs</a></p>

@@ -11,7 +11,7 @@ import { pipeline } from "node:stream/promises";
 import { UserError } from "../../../robots/platform/user_error.ts";
 import { type PageServer, servePages } from "../../ui/web/http_server.ts";
 import { hash } from "../../ui/web/page.ts";
-import { errorPage, folderPage, runsPage, STYLE, VERDICTS, verdictName } from "./store_pages.ts";
+import { errorPage, directoryPage, runsPage, STYLE, VERDICTS, verdictName } from "./store_pages.ts";
 import { listRuns, type RunSummary } from "../store.ts";
 
 /** Everything that is not named here is shown as text: a node's log must not become a page. */
@@ -101,15 +101,15 @@ async function sendFile(
   const file = await open(real, flags).catch(() => undefined);
   if (file === undefined) return false;
   try {
-    const { size, isFile, isFolder } = await file.stat().then((found) => ({
+    const { size, isFile, isDirectory } = await file.stat().then((found) => ({
       size: found.size,
       isFile: found.isFile(),
-      isFolder: found.isDirectory(),
+      isDirectory: found.isDirectory(),
     }));
-    if (isFolder) {
+    if (isDirectory) {
       const entries = await readdir(real, { withFileTypes: true });
       const names = entries.map((entry) => (entry.isDirectory() ? `${entry.name}/` : entry.name));
-      say(request, response, 200, folderPage(path, names.sort()));
+      say(request, response, 200, directoryPage(path, names.sort()));
       return true;
     }
     if (!isFile) return false;

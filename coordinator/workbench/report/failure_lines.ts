@@ -34,7 +34,7 @@ export interface ReportOptions {
   /** Without it no value is followed. */
   readonly messages?: MessageLookup;
   /** Where the files of the run lie. */
-  readonly folder?: string;
+  readonly directory?: string;
 }
 
 /** Complaints told in full, the first of each anomaly: a second one of the same says little more. */
@@ -61,7 +61,7 @@ export function reportLines(outcome: TestOutcome, options: ReportOptions = {}): 
   }
   const others = othersOf(complaints, shown);
   if (others !== undefined) lines.push({ text: `  and in results.json ${others}`, tone });
-  lines.push(...summaryLines(outcome, options.folder).map(asDetail));
+  lines.push(...summaryLines(outcome, options.directory).map(asDetail));
   return lines;
 }
 

@@ -10,14 +10,14 @@ import type { ReportOptions, Tone } from "./failure_lines.ts";
 
 export interface ReportTextOptions extends ReportOptions {
   /** @default false */
-  readonly colour?: boolean;
+  readonly color?: boolean;
 }
 
 /** The report as text that ends with a line end. */
 export function failureReport(outcome: TestOutcome, options: ReportTextOptions = {}): string {
   const lines = reportLines(outcome, options).map(({ text, tone }) => {
     const style = STYLES[tone];
-    if (options.colour !== true || style === undefined) return text;
+    if (options.color !== true || style === undefined) return text;
     return styleText(style, text, { validateStream: false });
   });
   return `${lines.join("\n")}\n`;

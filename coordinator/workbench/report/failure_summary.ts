@@ -19,7 +19,7 @@ const LATENCIES_SHOWN = 5;
 const EXPECTATIONS_SHOWN = 6;
 
 /** @param folder Where the files lie. */
-export function summaryLines(outcome: TestOutcome, folder?: string): string[] {
+export function summaryLines(outcome: TestOutcome, directory?: string): string[] {
   const rows: (readonly [label: string, text: string | undefined])[] = [
     ["operations", operations(outcome)],
     ["latency", latency(outcome)],
@@ -30,7 +30,7 @@ export function summaryLines(outcome: TestOutcome, folder?: string): string[] {
     ["expected", expected(outcome)],
     ["bad answers", badAnswers(outcome)],
     ["too late", tooLate(outcome)],
-    ["files", folder],
+    ["files", directory],
   ];
   return rows
     .filter(([, text]) => text !== undefined)

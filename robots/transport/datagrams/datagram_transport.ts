@@ -5,9 +5,9 @@
  * @module
  */
 import { randomBytes } from "node:crypto";
-import { lifeName } from "../../crdt/lives.ts";
+import { generationName } from "../../crdt/lives.ts";
 import { type RobotId, robotId } from "../../engine/ids.ts";
-import { newLife } from "../../engine/life_number.ts";
+import { newGeneration } from "../../engine/life_number.ts";
 import { monotonicNowMs, REAL_TIME } from "../../platform/clock.ts";
 import { sleep } from "../../platform/deadline.ts";
 import { UserError } from "../../platform/user_error.ts";
@@ -41,8 +41,8 @@ export interface DatagramMedium extends Transport {
 }
 
 export interface DatagramTransportOptions {
-  /** Another one for each life of this robot. @default greater than those of earlier ones: {@linkcode lifeName} */
-  readonly life?: string;
+  /** Another one for each life of this robot. @default greater than those of earlier ones: {@linkcode generationName} */
+  readonly generation?: string;
   /**
    * Keys that all have: the first one seals, all of them open. 32 random bytes each, or a text that nobody can
    * guess.
@@ -66,7 +66,7 @@ const SENT = Promise.resolve();
 
 export class DatagramTransport implements Transport {
   readonly self: RobotId;
-  readonly life: string;
+  readonly generation: string;
   /** Where others reach it. */
   readonly address: string;
   /** Can be changed at any time. */
@@ -86,7 +86,9 @@ export class DatagramTransport implements Transport {
   constructor(carrier: DatagramMedium, options: DatagramTransportOptions = {}) {
     const { retry, insecure = false, through } = options;
     this.self = carrier.self;
-    this.life = options.life ?? lifeName({ id: this.self, life: newLife(Date.now(), Math.random) });
+    this.generation =
+      options.generation ??
+      generationName({ id: this.self, generation: newGeneration(Date.now(), Math.random) });
     this.address = carrier.address;
     this.keys = new Keyring(options.keys);
     if (!carrier.isLocal && !this.keys.first.isSecret && !insecure) {
@@ -98,8 +100,8 @@ export class DatagramTransport implements Transport {
     this.#medium = through?.(carrier) ?? carrier;
     this.#endpoint = new Endpoint({
       self: this.self,
-      life: this.life,
-      surroundings: REAL_TIME,
+      generation: this.generation,
+      environment: REAL_TIME,
       keys: this.keys,
       retry: { ...RETRY_DEFAULTS, ...retry },
       randomBytes,

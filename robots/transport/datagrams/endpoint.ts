@@ -24,7 +24,7 @@ const GREETINGS_PATIENT = 3;
 export interface PeerInfo {
   readonly id: RobotId;
   /** The name of its present life. */
-  readonly life: string;
+  readonly generation: string;
   readonly address: string;
 }
 
@@ -37,7 +37,7 @@ export interface EndpointOptions extends HandshakesOptions {
 interface Peer {
   readonly id: RobotId;
   readonly link: Link;
-  life: string | undefined;
+  generation: string | undefined;
   /** Where it was heard, if it was, and where it is according to others. */
   address: string;
   hint: string;
@@ -71,11 +71,11 @@ export class Endpoint {
    * @returns When to send more, if not at once.
    */
   send(to: RobotId, message: Uint8Array, once = false): Promise<void> | undefined {
-    const { self, surroundings, handlers } = this.#options;
+    const { self, environment, handlers } = this.#options;
     const peer = this.#peers.get(to);
     if (to === self) {
       const copy = new Uint8Array(message);
-      surroundings.after(0, () => handlers.message(copy, self));
+      environment.after(0, () => handlers.message(copy, self));
     } else if (peer === undefined) {
       handlers.lost(to, 1, "unreachable");
     } else if (!once || !peer.link.sendOnce(message)) {
@@ -107,7 +107,7 @@ export class Endpoint {
     const [session, content] = this.#handshakes.receive(datagram, address) ?? [];
     const peer = session && this.#peers.get(session.peer.id);
     if (peer === undefined || content === undefined) return undefined;
-    peer.heardAtMs = this.#options.surroundings.nowMs();
+    peer.heardAtMs = this.#options.environment.nowMs();
     if (session === peer.sessions[0] && address !== peer.address) this.#meet(peer, address);
     peer.link.receive(content, this.#isClosing);
     return peer.link;
@@ -130,23 +130,23 @@ export class Endpoint {
   }
 
   #begin(session: Session, address: string): void {
-    const { id, life } = session.peer;
+    const { id, generation } = session.peer;
     const peer = this.#peer(id, address);
-    const isOtherLife = peer.life !== life;
-    if (isOtherLife && peer.life !== undefined) this.#lost(id, peer.link.renew());
-    const [kept, ended] = [isOtherLife ? 0 : SESSIONS_EACH_MAX - 1, peer.sessions];
+    const isOtherGeneration = peer.generation !== generation;
+    if (isOtherGeneration && peer.generation !== undefined) this.#lost(id, peer.link.renew());
+    const [kept, ended] = [isOtherGeneration ? 0 : SESSIONS_EACH_MAX - 1, peer.sessions];
     peer.sessions = [session, ...ended.splice(0, kept)];
     for (const old of ended) this.#handshakes.end(old);
-    peer.life = life;
+    peer.generation = generation;
     peer.isGreeted = false;
-    if (isOtherLife || address !== peer.address) this.#meet(peer, address);
+    if (isOtherGeneration || address !== peer.address) this.#meet(peer, address);
     // The one who has greeted must show that it lives, even if it has nothing to say.
     peer.link.open(session.isGreeter);
   }
 
   #meet(peer: Peer, address: string): void {
     peer.address = address;
-    this.#options.met({ id: peer.id, life: peer.life!, address });
+    this.#options.met({ id: peer.id, generation: peer.generation!, address });
   }
 
   /** Asks a peer that has no session, or does not answer, whether it is there. */
@@ -176,17 +176,17 @@ export class Endpoint {
     const known = this.#peers.get(id);
     if (known !== undefined) return known;
     if (this.#peers.size >= PEERS_MAX) this.#forgetOne();
-    const { surroundings, retry, handlers, transmit } = this.#options;
+    const { environment, retry, handlers, transmit } = this.#options;
     const link = new Link({
-      surroundings,
+      environment,
       retry,
       first: this.#firstSegment,
       transmit: (content) => transmit(peer.sessions[0]!.seal(content), peer.address, id),
       deliver: (message) => handlers.message(message, id),
       doubt: () => this.#greet(peer),
     });
-    const places = { life: undefined, address, hint: address };
-    const history = { sessions: [], isGreeted: false, heardAtMs: surroundings.nowMs() };
+    const places = { generation: undefined, address, hint: address };
+    const history = { sessions: [], isGreeted: false, heardAtMs: environment.nowMs() };
     const peer: Peer = { id, link, ...places, ...history };
     this.#peers.set(id, peer);
     return peer;

@@ -7,7 +7,7 @@
  */
 import type { RobotId } from "../../engine/ids.ts";
 import { randomBelow } from "../../engine/random.ts";
-import type { Cancel, Surroundings } from "../../engine/surroundings.ts";
+import type { Cancel, Environment } from "../../engine/surroundings.ts";
 import type { Keyring } from "./keyring.ts";
 import type { RetryOptions } from "./pace.ts";
 import { type ClusterKey, NONCE_BYTES } from "./seal.ts";
@@ -38,8 +38,8 @@ const STRANGER_MS_MAX = 1000;
 export interface HandshakesOptions {
   readonly self: RobotId;
   /** Another one for each life of this robot. */
-  readonly life: string;
-  readonly surroundings: Surroundings;
+  readonly generation: string;
+  readonly environment: Environment;
   readonly keys: Keyring;
   readonly retry: Required<RetryOptions>;
   /** Bytes that nobody can guess. */
@@ -81,7 +81,7 @@ export class Handshakes {
 
   /** Asks who is there until somebody answers. */
   greet(options: GreetingOptions): void {
-    const { surroundings, keys, retry, randomBytes, transmit } = this.#options;
+    const { environment, keys, retry, randomBytes, transmit } = this.#options;
     const { places, to, triesMax = retry.retriesMax + 1, unanswered } = options;
     const greeting: Greeting = { ...options, mine: this.#introduction(), cancel: () => {} };
     this.#greetings.set(greeting.mine.token, greeting);
@@ -101,7 +101,7 @@ export class Handshakes {
       }
       const mostMs = to === undefined ? STRANGER_MS_MAX : retry.timeoutMsMax;
       const delayMs = Math.min(mostMs, retry.firstTimeoutMs * 2 ** tries);
-      greeting.cancel = surroundings.after(delayMs, () => attempt(tries + 1));
+      greeting.cancel = environment.after(delayMs, () => attempt(tries + 1));
     };
     attempt(0);
   }
@@ -144,8 +144,8 @@ export class Handshakes {
   #answer(datagram: Uint8Array, address: string): void {
     const [key, theirs] = this.#introduced(datagram) ?? [];
     if (key === undefined || theirs === undefined) return;
-    const { self, life, randomBytes, transmit } = this.#options;
-    if (theirs.id === self && theirs.life === life) {
+    const { self, generation, randomBytes, transmit } = this.#options;
+    if (theirs.id === self && theirs.generation === generation) {
       // Either it has greeted itself, or the network has sent a greeting back.
       if (this.#greetings.get(theirs.token)?.places().includes(address)) this.#ended(theirs.token);
       return;
@@ -175,11 +175,11 @@ export class Handshakes {
   }
 
   #introduction(): Introduction {
-    const { self, life, randomBytes, surroundings } = this.#options;
+    const { self, generation, randomBytes, environment } = this.#options;
     let token: number;
-    do token = randomBelow(surroundings.random, 2 ** 32);
+    do token = randomBelow(environment.random, 2 ** 32);
     while (this.#sessions.has(token) || this.#greetings.has(token));
-    return { id: self, life, token, secret: randomBytes(SECRET_BYTES) };
+    return { id: self, generation, token, secret: randomBytes(SECRET_BYTES) };
   }
 
   #introduced(datagram: Uint8Array, secret?: Uint8Array): [ClusterKey, Introduction] | undefined {

@@ -5,7 +5,7 @@
  * @module
  */
 import { ByteReader, ByteWriter } from "../../crdt/bytes.ts";
-import type { Cancel, Surroundings } from "../../engine/surroundings.ts";
+import type { Cancel, Environment } from "../../engine/surroundings.ts";
 import { Incoming } from "./incoming.ts";
 import { Outgoing } from "./outgoing.ts";
 import type { RetryOptions } from "./pace.ts";
@@ -30,7 +30,7 @@ const CROWDED_BYTES = 256 * 1024;
 const TRIES_DOUBTFUL = 5;
 
 export interface LinkOptions {
-  readonly surroundings: Surroundings;
+  readonly environment: Environment;
   readonly retry: Required<RetryOptions>;
   /** The number of the first segment. */
   readonly first: number;
@@ -63,7 +63,7 @@ export class Link {
   /** Takes a copy of `message`; returns false when too much is waiting. */
   send(message: Uint8Array): boolean {
     const isTaken = this.outgoing.add(message);
-    this.#wakeBy(this.#options.surroundings.nowMs());
+    this.#wakeBy(this.#options.environment.nowMs());
     return isTaken;
   }
 
@@ -80,7 +80,7 @@ export class Link {
    * @param speaks Whether it must hear from us, even if there is nothing to say.
    */
   open(speaks: boolean): void {
-    const nowMs = this.#options.surroundings.nowMs();
+    const nowMs = this.#options.environment.nowMs();
     this.#isOpen = true;
     this.#isAbsent = false;
     this.outgoing.heard(nowMs);
@@ -107,7 +107,7 @@ export class Link {
    * @param isClosing Only acknowledgments matter any more.
    */
   receive(content: Uint8Array, isClosing: boolean): void {
-    const nowMs = this.#options.surroundings.nowMs();
+    const nowMs = this.#options.environment.nowMs();
     this.outgoing.heard(nowMs);
     const reader = new ByteReader(content);
     const bitsLength = reader.number() - 1;
@@ -122,7 +122,7 @@ export class Link {
 
   /** Sends now what would wait for a moment. */
   flush(): void {
-    if (this.#unacknowledged > 0) this.#ackAtMs = this.#options.surroundings.nowMs();
+    if (this.#unacknowledged > 0) this.#ackAtMs = this.#options.environment.nowMs();
     this.#cancelWake();
     this.#work();
   }
@@ -178,7 +178,7 @@ export class Link {
   readonly #work = (): void => {
     this.#wakeAtMs = Infinity;
     if (!this.#isOpen) return;
-    const nowMs = this.#options.surroundings.nowMs();
+    const nowMs = this.#options.environment.nowMs();
     let sent = 0;
     for (; sent < BURST_MAX; sent++) {
       const segment = this.outgoing.take(nowMs);
@@ -208,7 +208,7 @@ export class Link {
     if (!this.#isOpen || atMs >= this.#wakeAtMs) return;
     this.#cancelWake();
     this.#wakeAtMs = atMs;
-    const { nowMs, after } = this.#options.surroundings;
+    const { nowMs, after } = this.#options.environment;
     this.#cancelWake = after(Math.max(0, atMs - nowMs()), this.#work);
   }
 }

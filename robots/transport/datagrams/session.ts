@@ -34,7 +34,7 @@ const NOTHING = new Uint8Array();
 /** How a robot introduces itself for one session. */
 export interface Introduction {
   readonly id: RobotId;
-  readonly life: string;
+  readonly generation: string;
   /** What its peer puts into each datagram, so that it knows the session. */
   readonly token: number;
   readonly secret: Uint8Array;
@@ -52,7 +52,11 @@ export function sealIntroduction(
     .fixed(kind, 1)
     .fixed(theirs?.token ?? 0)
     .raw(nonce);
-  const body = new ByteWriter().text(mine.id).text(mine.life).fixed(mine.token).raw(mine.secret);
+  const body = new ByteWriter()
+    .text(mine.id)
+    .text(mine.generation)
+    .fixed(mine.token)
+    .raw(mine.secret);
   return key.greeting.seal(head.finish(), nonce, body.raw(theirs?.secret ?? NOTHING).finish());
 }
 
@@ -67,8 +71,8 @@ export function openIntroduction(
   if (body === undefined) return undefined;
   const reader = new ByteReader(body);
   const id = reader.text();
-  const life = reader.text();
-  const theirs = { life, token: reader.fixed(), secret: reader.raw(SECRET_BYTES) };
+  const generation = reader.text();
+  const theirs = { generation, token: reader.fixed(), secret: reader.raw(SECRET_BYTES) };
   const isAnswer = Buffer.compare(reader.raw(secret.length), secret) === 0;
   return reader.end && isAnswer && isRobotId(id) ? { id, ...theirs } : undefined;
 }

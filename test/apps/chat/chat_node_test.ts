@@ -9,7 +9,7 @@ import { ChatNode, type ChatNodeOptions } from "../../../apps/chat/chat_node.ts"
 import { overRedis } from "../../../apps/chat/redis_transport.ts";
 import { overUdp } from "../../../apps/chat/transports.ts";
 import { eventually } from "../../support/eventually.ts";
-import { freshFolder } from "../../support/hearsay.ts";
+import { tempDirectory } from "../../support/hearsay.ts";
 import { freshRun, redisUrl } from "../../support/redis.ts";
 
 const PASS = { judge: () => ({ kind: "pass" as const }) };
@@ -124,7 +124,7 @@ it("joins after those who are there, so a slow clock takes nobody's name", async
 });
 
 it("is the same participant with all that was said when it returns, and tells it to whoever is new", async () => {
-  const dir = freshFolder();
+  const dir = tempDirectory();
   const first = await open({ dir });
   await first.perform({ kind: "say", text: "remember" });
   await first.close();
@@ -139,7 +139,7 @@ it("is the same participant with all that was said when it returns, and tells it
 });
 
 it("keeps each event once, also when its journal had to be opened again", async () => {
-  const archive = new Archive(freshFolder());
+  const archive = new Archive(tempDirectory());
   onTestFinished(() => archive.close());
   const node = await open();
   await node.perform({ kind: "say", text: "one" });

@@ -7,10 +7,10 @@ import { expect, it } from "vitest";
 
 import { WordList } from "../../../apps/chat/word_list.ts";
 import { eventually } from "../../support/eventually.ts";
-import { freshFolder } from "../../support/hearsay.ts";
+import { tempDirectory } from "../../support/hearsay.ts";
 
 it("follows its file, and keeps the last list when the next one is wrong", async () => {
-  const path = join(freshFolder(), "words");
+  const path = join(tempDirectory(), "words");
   writeFileSync(path, "censor heck\n");
   const notes: string[] = [];
   using list = new WordList(path, (line) => notes.push(line));
@@ -32,6 +32,6 @@ it("follows its file, and keeps the last list when the next one is wrong", async
 });
 
 it("must be there", () => {
-  const path = join(freshFolder(), "none");
+  const path = join(tempDirectory(), "none");
   expect(() => new WordList(path, () => {})).toThrow(`cannot use the words of ${path}: ENOENT`);
 });

@@ -154,21 +154,26 @@ describe("a hub", () => {
 });
 
 describe("numbers", () => {
-  const cases: [what: string, heard: [life: string, number: number, isHere: boolean][], boolean][] =
-    [
-      ["the first of all", [["a", 1, true]], false],
-      ["in order", [["a", 1, true], ["a", 2, true]], false], // prettier-ignore
-      ["one is missing", [["a", 1, true], ["a", 3, true]], true], // prettier-ignore
-      ["one comes again", [["a", 1, true], ["a", 2, true], ["a", 1, true]], false], // prettier-ignore
-      ["the first to be heard is not the first", [["a", 57, true]], true],
-      ["another life", [["a", 1, true], ["b", 1, true]], true], // prettier-ignore
-      ["one was sent and is not here", [["a", 1, true], ["a", 2, false]], true], // prettier-ignore
-      ["all that was sent is here", [["a", 1, true], ["a", 1, false]], false], // prettier-ignore
-      ["nothing was sent", [["a", 0, false]], false],
-    ];
+  const cases: [
+    what: string,
+    heard: [generation: string, number: number, isHere: boolean][],
+    boolean,
+  ][] = [
+    ["the first of all", [["a", 1, true]], false],
+    ["in order", [["a", 1, true], ["a", 2, true]], false], // prettier-ignore
+    ["one is missing", [["a", 1, true], ["a", 3, true]], true], // prettier-ignore
+    ["one comes again", [["a", 1, true], ["a", 2, true], ["a", 1, true]], false], // prettier-ignore
+    ["the first to be heard is not the first", [["a", 57, true]], true],
+    ["another life", [["a", 1, true], ["b", 1, true]], true], // prettier-ignore
+    ["one was sent and is not here", [["a", 1, true], ["a", 2, false]], true], // prettier-ignore
+    ["all that was sent is here", [["a", 1, true], ["a", 1, false]], false], // prettier-ignore
+    ["nothing was sent", [["a", 0, false]], false],
+  ];
   it.each(cases)("%s", (_, messages, hasGap) => {
     const heard = new HubSequences();
-    const gaps = messages.map(([life, number, isHere]) => heard.hasGap("n0", life, number, isHere));
+    const gaps = messages.map(([generation, number, isHere]) =>
+      heard.hasGap("n0", generation, number, isHere),
+    );
     expect(gaps.at(-1)).toBe(hasGap);
   });
 });

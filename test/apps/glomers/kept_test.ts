@@ -12,7 +12,7 @@ import { MemoryDisk } from "../../../robots/storage/disk.ts";
 import type { Body } from "../../../robots/node/message.ts";
 import type { NodeProgram } from "../../../robots/node/node.ts";
 import type { HandDriven } from "../../robots/node/fixture.ts";
-import { FullDisk, forgetful, life } from "./lives.ts";
+import { FullDisk, forgetful, generation } from "./lives.ts";
 
 interface Case {
   readonly program: NodeProgram;
@@ -27,7 +27,7 @@ const ADD = { type: "add", msg_id: 1 };
 
 /** What a node of the program tells others of a write. */
 function gossiped(program: NodeProgram, write: Body): Body {
-  const other = life(program, new MemoryDisk(), 0.5);
+  const other = generation(program, new MemoryDisk(), 0.5);
   other.hear(write);
   return other.bodies().find(({ type }) => type === "gossip")!;
 }
@@ -42,7 +42,7 @@ const CASES: Readonly<Record<string, Case>> = {
   "broadcast-hub": {
     program: broadcastHub,
     write: { type: "broadcast", msg_id: 1, message: 5 },
-    news: { type: "scatter", life: "a", number: 1, news: [6], got: [] },
+    news: { type: "scatter", generation: "a", number: 1, news: [6], got: [] },
     both: [5, 6],
   },
   "g-set": {
@@ -81,20 +81,21 @@ function types(node: HandDriven): string[] {
 describe("a node that was killed", () => {
   it.each(EACH)("knows what it promised and showed: %s", (_, { program, write, news, both }) => {
     const disk = new MemoryDisk();
-    const first = life(program, disk);
+    const first = generation(program, disk);
     first.hear(write);
     expect(types(first)).toContain(`${write.type}_ok`);
     // It is killed at once; the one after it, too.
-    const second = life(program, disk, 0.1);
+    const second = generation(program, disk, 0.1);
     second.hear(news, "n2");
     expect(readBy(second)).toEqual(both);
-    expect(readBy(life(program, disk, 0.2))).toEqual(both);
+    expect(readBy(generation(program, disk, 0.2))).toEqual(both);
   });
 
   it.each(EACH)("and goes on from there: %s", (name, { program, write }) => {
     const disk = new MemoryDisk();
-    for (let lives = 0; lives < 3; lives++) life(program, disk, lives / 4).hear(write);
-    const read = readBy(life(program, disk, 0.9));
+    for (let generations = 0; generations < 3; generations++)
+      generation(program, disk, generations / 4).hear(write);
+    const read = readBy(generation(program, disk, 0.9));
     const expected = { "g-counter": 15, "pn-counter": -15 }[name];
     expect(read).toEqual(expected ?? [5]);
   });
@@ -102,8 +103,8 @@ describe("a node that was killed", () => {
   it.each(EACH)(
     "has forgotten all when its disk died, too, and lives on: %s",
     (_, { program, write }) => {
-      life(forgetful(program), new MemoryDisk()).hear(write);
-      const next = life(forgetful(program), new MemoryDisk());
+      generation(forgetful(program), new MemoryDisk()).hear(write);
+      const next = generation(forgetful(program), new MemoryDisk());
       expect([0, []]).toContainEqual(readBy(next));
       expect(next.broken).toEqual([]);
     },
@@ -118,8 +119,8 @@ describe("a node that was killed", () => {
   ])("tells others, who may not know it, without being asked: %s", async (name, type) => {
     const { program, write } = CASES[name]!;
     const disk = new MemoryDisk();
-    life(program, disk).hear(write);
-    const next = life(program, disk, 0.1);
+    generation(program, disk).hear(write);
+    const next = generation(program, disk, 0.1);
     await next.pass(1200);
     expect(types(next)).toContain(type);
   });
@@ -127,14 +128,14 @@ describe("a node that was killed", () => {
 
 describe("a node whose disk is full", () => {
   it.each(EACH)("dies and acknowledges nothing: %s", (_, { program, write }) => {
-    const node = life(program, new FullDisk());
+    const node = generation(program, new FullDisk());
     node.hear(write);
     expect(String(node.broken)).toBe("Error: no space left on device");
     expect(types(node)).toEqual([]);
   });
 
   it.each(EACH)("shows nothing and confirms nothing: %s", (_, { program, news }) => {
-    const node = life(program, new FullDisk());
+    const node = generation(program, new FullDisk());
     node.hear(news, "n2");
     expect(readBy(node)).toBeUndefined();
     expect(String(node.broken)).toBe("Error: no space left on device");
@@ -142,14 +143,20 @@ describe("a node whose disk is full", () => {
 
   it("confirms nothing as a hub", () => {
     const news = { type: "gather", batches: [1], news: ["x"], again: true };
-    const [node, hub] = [life(broadcastHub, new FullDisk()), life(broadcastHub, new MemoryDisk())];
+    const [node, hub] = [
+      generation(broadcastHub, new FullDisk()),
+      generation(broadcastHub, new MemoryDisk()),
+    ];
     for (const one of [node, hub]) one.hear(news, "n2");
     expect([types(node), types(hub)]).toEqual([[], ["got"]]);
   });
 
   it("tells nothing as a hub", async () => {
     const news = { type: "gather", batches: [1], news: ["x"] };
-    const [node, hub] = [life(broadcastHub, new FullDisk()), life(broadcastHub, new MemoryDisk())];
+    const [node, hub] = [
+      generation(broadcastHub, new FullDisk()),
+      generation(broadcastHub, new MemoryDisk()),
+    ];
     for (const one of [node, hub]) one.hear(news, "n2");
     for (const one of [node, hub]) await one.pass(400);
     expect([types(node), types(hub)]).toEqual([[], ["scatter", "scatter"]]);
@@ -165,7 +172,7 @@ describe("a hub", () => {
         super.append(name, ...lines);
       }
     }
-    const hub = life(broadcastHub, new CountingDisk());
+    const hub = generation(broadcastHub, new CountingDisk());
     for (const peer of ["n2", "n3"])
       for (const element of [1, 2, 3])
         hub.hear({ type: "gather", batches: [element], news: [`${peer} ${element}`] }, peer);

@@ -29,7 +29,7 @@ export function diskless(program: NodeProgram, plan: Plan): Promise<Tested> {
 }
 
 /** A new life of n1 of three nodes on this disk, which has heard its name. */
-export function life(program: NodeProgram, disk: Disk, luck = 0) {
+export function generation(program: NodeProgram, disk: Disk, luck = 0) {
   return readyNode(
     onDisk(program, () => disk),
     { luck },

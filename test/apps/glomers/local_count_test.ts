@@ -23,7 +23,7 @@ class World {
   readonly #random: Random;
   /** Of requests that are late, lost on their way back, or come twice. */
   readonly #badness: number;
-  #life = 0;
+  #generation = 0;
   #tokens = 0;
 
   constructor(seed: number, badness: number) {
@@ -32,10 +32,10 @@ class World {
   }
 
   /** A life of the node: the one before says nothing more, but what it has said is on its way. */
-  newLife(): OwnTally {
-    const life = (this.#life += 1);
+  newGeneration(): OwnTally {
+    const generation = (this.#generation += 1);
     const store = keyValue((content) =>
-      life === this.#life ? this.#ask(content) : new Promise(() => {}),
+      generation === this.#generation ? this.#ask(content) : new Promise(() => {}),
     );
     return tallyOn(store, () => `token ${this.#tokens++}`, this.#random);
   }
@@ -106,7 +106,7 @@ describe("a number of one's own", () => {
         let acknowledged = 0;
         let asked = 0;
         for (const isKilled of [true, true, true, false]) {
-          const tally = world.newLife();
+          const tally = world.newGeneration();
           void tally.start();
           asked += 7;
           acknowledged += await additions(tally, 7, isKilled);
@@ -125,7 +125,7 @@ describe("a number of one's own", () => {
   it("is exact when its node lives on, whatever the network does", async () => {
     for (let seed = 0; seed < 15; seed++) {
       const world = new World(seed, 0.4);
-      const tally = world.newLife();
+      const tally = world.newGeneration();
       const rounds = [3, 1, 4];
       for (const count of rounds) await additions(tally, count, false);
       expect({ seed, sum: world.sum() }).toEqual({ seed, sum: 8 });
@@ -134,8 +134,8 @@ describe("a number of one's own", () => {
 
   it("takes over what earlier lives have left, before anything is added", async () => {
     const world = new World(1, 0);
-    await additions(world.newLife(), 3, false);
-    const next = world.newLife();
+    await additions(world.newGeneration(), 3, false);
+    const next = world.newGeneration();
     expect(next.sum).toBeUndefined();
     await next.start();
     expect(next.sum).toBe(3);

@@ -133,7 +133,7 @@ describe("replicas of transactions", () => {
           } else if (onTheirWay.length > 0) {
             const nth = randomBelow(random, onTheirWay.length);
             const [{ to, from, message }] = onTheirWay.splice(nth, 1) as [(typeof onTheirWay)[0]];
-            const source = { from: all[from]!.name, boot: 1, seq: step };
+            const source = { from: all[from]!.name, generation: 1, seq: step };
             const merged = all[to]!.gossip.merge(message, source, nowMs);
             if ("replies" in merged) send(to, from, merged.replies ?? []);
             expect(merged.kind).not.toBe("refused");
@@ -164,7 +164,7 @@ describe("replicas of transactions", () => {
         a.replica.perform([["w", 1, "first"]], firstMs);
         a.gossip.pushNext();
         for (const message of a.gossip.begin(b.name, 0)) {
-          b.gossip.merge(message, { from: a.name, boot: 1, seq: 1 }, firstMs);
+          b.gossip.merge(message, { from: a.name, generation: 1, seq: 1 }, firstMs);
         }
         b.replica.perform(
           [
@@ -199,7 +199,7 @@ describe("replicas of transactions", () => {
 
 describe("nodes", () => {
   it("that were started hours later win and lose like others", async () => {
-    const [early, late] = [txnLife("n1", 8 * 3600_000), txnLife("n2", 0)];
+    const [early, late] = [txnGeneration("n1", 8 * 3600_000), txnGeneration("n2", 0)];
     expect(answer(early, [["w", 1, "early"]])).toEqual([["w", 1, "early"]]);
     await exchange(early, late);
     expect(answer(late, [["r", 1, null]])).toEqual([["r", 1, "early"]]);
@@ -211,7 +211,7 @@ describe("nodes", () => {
   });
 
   it("that have not heard of a write yet replace it, if they write later by the cluster's time", async () => {
-    const [early, late] = [txnLife("n1", 8 * 3600_000), txnLife("n2", 0)];
+    const [early, late] = [txnGeneration("n1", 8 * 3600_000), txnGeneration("n2", 0)];
     await exchange(early, late);
     answer(early, [["w", 1, "early"]]);
     await late.pass(1000);
@@ -224,18 +224,18 @@ describe("nodes", () => {
   });
 
   it("that come back without their memory are heard like before", async () => {
-    const other = txnLife("n2", 0);
-    for (const [life, luck] of [0.1, 0.2, 0.3].entries()) {
-      const node = txnLife("n1", 1000 * life, luck);
-      answer(node, [["w", 1, life]]);
+    const other = txnGeneration("n2", 0);
+    for (const [generation, luck] of [0.1, 0.2, 0.3].entries()) {
+      const node = txnGeneration("n1", 1000 * generation, luck);
+      answer(node, [["w", 1, generation]]);
       await exchange(node, other);
-      expect(answer(other, [["r", 1, null]])).toEqual([["r", 1, life]]);
+      expect(answer(other, [["r", 1, null]])).toEqual([["r", 1, generation]]);
     }
     expect(other.logged).toEqual([]);
   });
 
   it("refuse what is no transaction, and live on", () => {
-    const node = txnLife("n1", 0);
+    const node = txnGeneration("n1", 0);
     node.hear({ type: "txn", msg_id: 1, txn: [["append", 1, 2]] });
     expect(node.bodies()).toMatchObject([{ type: "error", code: 12 }]);
     expect(node.broken).toEqual([]);
@@ -329,7 +329,7 @@ function meetAll(all: ReturnType<typeof world>): void {
       for (let turns = 0; turns < 20 && waiting.length > 0; turns++) {
         const replies: Uint8Array[] = [];
         for (const message of waiting) {
-          const source = { from: from.name, boot: 1, seq: 1 };
+          const source = { from: from.name, generation: 1, seq: 1 };
           const merged = to.gossip.merge(message, source, 100_000);
           if ("replies" in merged) replies.push(...(merged.replies ?? []));
         }
@@ -339,7 +339,7 @@ function meetAll(all: ReturnType<typeof world>): void {
   }
 }
 
-function txnLife(id: string, nowMs: number, luck = 0): HandDriven {
+function txnGeneration(id: string, nowMs: number, luck = 0): HandDriven {
   const node = new HandDriven(txnNode, { luck });
   node.nowMs = nowMs;
   node.hear({ type: "init", msg_id: 1, node_id: id, node_ids: ["n1", "n2"] }, "c0");

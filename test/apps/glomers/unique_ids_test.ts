@@ -4,7 +4,7 @@
 import { describe, expect, it } from "vitest";
 
 import { seededRandom } from "../../../robots/engine/random.ts";
-import { lifeName } from "../../../robots/gossip/incarnation_name.ts";
+import { generationName } from "../../../robots/gossip/incarnation_name.ts";
 import uniqueIds from "../../../apps/glomers/unique_ids.ts";
 import { DEATHS, PARTITIONS, trial } from "../../workbench/parts/trial.ts";
 import { type HandDriven, readyNode } from "../../robots/node/fixture.ts";
@@ -26,7 +26,7 @@ describe("unique ids", () => {
 
   it("come from lives that all have names of their own", () => {
     const random = seededRandom("lives");
-    const names = Array.from({ length: 10_000 }, () => lifeName({ id: "n1", random }));
+    const names = Array.from({ length: 10_000 }, () => generationName({ id: "n1", random }));
     expect(new Set(names).size).toBe(10_000);
     expect(names.every((name) => /^n1\.[0-9a-z]{8}$/.test(name))).toBe(true);
   });

@@ -7,7 +7,7 @@ import { expect, test } from "vitest";
 
 import type { ScoresServer } from "../../../apps/scores/server.ts";
 import { eventually } from "../../support/eventually.ts";
-import { freshFolder } from "../../support/hearsay.ts";
+import { tempDirectory } from "../../support/hearsay.ts";
 import { type Answer, ask, openCluster, openScores } from "../../support/scores_cluster.ts";
 
 const PLAYERS = '{"bob":{"score":7,"timestamp":6000000},"eve":{"score":7,"timestamp":5000001}}';
@@ -246,7 +246,7 @@ test("every node says which write lost to one that did not know of it", async ()
 });
 
 test("writes that did not know of each other are listed also when their nodes were restarted before they met", async () => {
-  const dirs = [freshFolder(), freshFolder()];
+  const dirs = [tempDirectory(), tempDirectory()];
   for (const [i, dir] of dirs.entries()) {
     const node = await openScores({ id: `node${i + 1}`, dir });
     await ask(node, `POST /update?playerId=eve&score=${i + 1}`);
@@ -281,7 +281,7 @@ test("who was deleted comes back without metadata, also without what another nod
 });
 
 test("a node whose folder was removed says that it keeps nothing, until the folder is there again", async () => {
-  const dir = freshFolder();
+  const dir = tempDirectory();
   const lines: string[] = [];
   const node = await openScores({ dir, warn: (line) => lines.push(line) });
   const write = (): Promise<Answer> => ask(node, "POST /update?playerId=eve&score=1");
@@ -302,7 +302,7 @@ test("a node whose folder was removed says that it keeps nothing, until the fold
 });
 
 test("a node whose folder was removed says so when it stops, and does stop", async () => {
-  const dir = freshFolder();
+  const dir = tempDirectory();
   const node = await openScores({ dir });
   rmSync(dir, { recursive: true });
   await ask(node, "POST /update?playerId=eve&score=1");

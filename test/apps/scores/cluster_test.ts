@@ -9,7 +9,7 @@ import type { Transport } from "../../../robots/transport/transport.ts";
 import { selfSigned } from "../../support/certificate.ts";
 import { eventually } from "../../support/eventually.ts";
 import { freePorts } from "../../support/free_ports.ts";
-import { freshFolder } from "../../support/hearsay.ts";
+import { tempDirectory } from "../../support/hearsay.ts";
 import { ask, openCluster, openScores } from "../../support/scores_cluster.ts";
 
 test("nodes speak HTTPS with each other, and trust the certificate that they share", async (context) => {
@@ -49,7 +49,7 @@ test.each(["memory", "a folder"])(
       (faults = new FaultyTransport({ inner, plan, seed: "" }));
     const first = await openScores({ id: "a", peers: [`127.0.0.1:${port}`], through });
     const lines: string[] = [];
-    const kept = place === "memory" ? {} : { dir: freshFolder() };
+    const kept = place === "memory" ? {} : { dir: tempDirectory() };
     const later = await openScores({ id: "a", port: port!, warn: (l) => lines.push(l), ...kept });
     expect((await ask(later, "POST /update?playerId=eve&score=1")).status).toBe(200);
     // Only now they can meet.
@@ -63,7 +63,7 @@ test.each(["memory", "a folder"])(
 );
 
 test("a folder whose players do not show with another rule says so", async () => {
-  const dir = freshFolder();
+  const dir = tempDirectory();
   const first = await openScores({ dir, warn: () => {} });
   await ask(first, "POST /update?playerId=eve&score=1");
   await first.close();

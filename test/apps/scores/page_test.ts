@@ -7,7 +7,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 
 import { type Chromium, openWatched, type Page, startChromium } from "../../../tools/chromium.ts";
 import { eventually } from "../../support/eventually.ts";
-import { freshFolder } from "../../support/hearsay.ts";
+import { tempDirectory } from "../../support/hearsay.ts";
 import { ask, openCluster, openScores } from "../../support/scores_cluster.ts";
 import { ScoresProxy } from "../../support/scores_proxy.ts";
 
@@ -173,10 +173,10 @@ test("the largest score fits on the smallest phone", async () => {
 });
 
 test("a page does not miss a node that was stopped, and says when its own has no disk any more", async () => {
-  const dir = freshFolder();
+  const dir = tempDirectory();
   const a = await openScores({ dir });
   const peers = [new URL(a.url).host];
-  const b = await openScores({ id: "node2", dir: freshFolder(), peers });
+  const b = await openScores({ id: "node2", dir: tempDirectory(), peers });
   const { page } = await openWatched(browser);
   await page.goto(a.url);
   await shows(page, "#nodes", "node2");

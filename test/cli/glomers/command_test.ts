@@ -15,7 +15,7 @@ import type { RobotProgress } from "../../../coordinator/ui/terminal/progress.ts
 import { named } from "../../../apps/glomers/programs.ts";
 import type { NodeProgram } from "../../../robots/node/node.ts";
 import { eventually } from "../../support/eventually.ts";
-import { freshFolder, hearsay, startHearsay } from "../../support/hearsay.ts";
+import { tempDirectory, hearsay, startHearsay } from "../../support/hearsay.ts";
 
 const NODES = join(import.meta.dirname, "../../workbench");
 
@@ -128,7 +128,7 @@ describe("the matrix in virtual time", () => {
   });
 
   it("keeps what failed, and only that", async () => {
-    const store = join(freshFolder(), "store");
+    const store = join(tempDirectory(), "store");
     const losing = { ...BROADCAST, program: "forgetful" };
     const { results } = await run([ECHO, losing], { store, loss: 0.2 });
     const [result] = results[1]!.done;
@@ -186,7 +186,7 @@ function processesWith(mark: string): number {
 
 describe("the command", () => {
   it("exits with 0 when all is well, and prints the table", async () => {
-    const cwd = freshFolder();
+    const cwd = tempDirectory();
     const args = "glomers --only 1 --virtual --strict --seeds 3 --seed 1".split(" ");
     const { code, stdout, stderr } = await hearsay(args, { cwd });
     expect(stderr).toBe("");
@@ -205,7 +205,7 @@ describe("the command", () => {
   });
 
   it("runs nodes as processes in real time, and keeps everything", async () => {
-    const store = join(freshFolder(), "store");
+    const store = join(tempDirectory(), "store");
     const short = { ...ECHO, flags: "-w echo --node-count 2 --time-limit 1 --rate 20" };
     const { results } = await run([short], { virtual: false, store });
     expect(results[0]!.done[0]).toMatchObject({ valid: true, complaint: undefined });
@@ -213,7 +213,7 @@ describe("the command", () => {
   });
 
   it("ends on Ctrl-C with what was done, and leaves no node behind", async () => {
-    const cwd = freshFolder();
+    const cwd = tempDirectory();
     const mark = `HEARSAY_TEST_RUN=${randomUUID()}`;
     const [name = "", value = ""] = mark.split("=");
     const running = startHearsay(["glomers", "--only", "1,2"], { cwd, env: { [name]: value } });

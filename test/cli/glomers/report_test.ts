@@ -31,13 +31,13 @@ const good = (seed: string, figures = FIGURES): SeedResult => ({
   valid: true,
   complaint: undefined,
   figures,
-  folder: undefined,
+  directory: undefined,
 });
 const bad = (seed: string): SeedResult => ({
   ...good(seed),
   valid: false,
   complaint: { anomaly: "lost", what: `19 is missing\u001b[2J${"!".repeat(500)}` },
-  folder: "store/broadcast/x",
+  directory: "store/broadcast/x",
 });
 
 function result(id: string, seeds: number, ...done: SeedResult[]): ChallengeResult {
@@ -178,7 +178,7 @@ describe("--json", () => {
           done: 2,
           passed: 1,
           figures: { "msgs-per-op": FIGURES.msgsPerOp, availability: 1 },
-          failed: [{ seed: "8", "valid?": false, anomaly: "lost", folder: "store/broadcast/x" }],
+          failed: [{ seed: "8", "valid?": false, anomaly: "lost", directory: "store/broadcast/x" }],
         },
         { id: "2", "valid?": false, missing: "gone", figures: { "median-ms": null } },
       ],

@@ -5,7 +5,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 
-import { freshFolder, hearsay, startHearsay } from "../../support/hearsay.ts";
+import { tempDirectory, hearsay, startHearsay } from "../../support/hearsay.ts";
 import { agreement, MeshCommand, soon, startMesh } from "../../support/mesh_command.ts";
 
 test.each([
@@ -19,7 +19,7 @@ test.each([
 });
 
 test("a key that is too short is refused by the name of its file", async () => {
-  const file = join(freshFolder(), "keys");
+  const file = join(tempDirectory(), "keys");
   writeFileSync(file, "a key that is long enough\nshort\n");
   const { code, stderr } = await hearsay(["mesh", "a", "0", "--key-file", file]);
   const problem = "a key must have at least 12 characters, and one has 5";
@@ -90,7 +90,7 @@ test("a mesh without keys says so", async () => {
 });
 
 test("nodes take the keys in their key file while they run", async () => {
-  const file = join(freshFolder(), "keys");
+  const file = join(tempDirectory(), "keys");
   const [old, next] = ["the first key of all", "the second key of all"];
   writeFileSync(file, `${old}\n`);
   const nodes = await startMesh(["a", "b"], "--key-file", file);

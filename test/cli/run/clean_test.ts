@@ -29,8 +29,8 @@ test("removes nothing else: neither longer nor shorter names, nor other prefixes
   const run = freshRun();
   const store = await openStore(run);
   const parent = run.slice(0, -1);
-  const neighbours = [`${run}-b`, `${run}b`, `${run}.1`, parent, `x${run}`] as RunName[];
-  const kept = (await Promise.all(neighbours.map((name) => fill(store, name, 1)))).flat();
+  const neighbors = [`${run}-b`, `${run}b`, `${run}.1`, parent, `x${run}`] as RunName[];
+  const kept = (await Promise.all(neighbors.map((name) => fill(store, name, 1)))).flat();
   const foreign = [
     `hearsay:${run}`,
     `x:hearsay:${run}:run`,

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 
 import type { FaultPlan } from "../../../robots/faults/plan.ts";
-import { freshFolder } from "../../support/hearsay.ts";
+import { tempDirectory } from "../../support/hearsay.ts";
 import { command, type HandmadeRun, makeRun, output } from "../fixture.ts";
 
 async function planOf({ store }: HandmadeRun): Promise<FaultPlan> {
@@ -45,7 +45,7 @@ test("set makes a rule of each flag and replaces the plan", async () => {
 
 test("set takes a file, and flags with it", async () => {
   const made = await makeRun();
-  const file = join(freshFolder(), "plan.json");
+  const file = join(tempDirectory(), "plan.json");
   const rule = { kind: "cut", from: ["r1"], to: ["r2"], afterMs: 1000 };
   writeFileSync(file, JSON.stringify({ seed: "s", rules: [rule] }));
   await output("faults", made.run, "set", file, "--loss", "1");
@@ -103,7 +103,7 @@ test("--json prints the plan as it may be given to set", async () => {
 
 test("a robot that nobody knows is refused, and the plan stays", async () => {
   const made = await makeRun({ robots: 3 });
-  const file = join(freshFolder(), "plan.json");
+  const file = join(tempDirectory(), "plan.json");
   writeFileSync(file, JSON.stringify({ rules: [{ kind: "loss", rate: 1, to: ["r9"] }] }));
   for (const args of [
     ["partition", "r1,r9", "r2"],

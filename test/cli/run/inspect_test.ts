@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { appendEvents, quarantine } from "../../../robots/redis/event_stream.ts";
 import type { RobotId } from "../../../robots/engine/ids.ts";
 import { eventually } from "../../support/eventually.ts";
-import { freshFolder, startHearsay } from "../../support/hearsay.ts";
+import { tempDirectory, startHearsay } from "../../support/hearsay.ts";
 import { redisUrl } from "../../support/redis.ts";
 import { makeRun, message, output, post, r1, r2, WORDS } from "../fixture.ts";
 
@@ -96,7 +96,7 @@ describe("events", () => {
       {
         kind: "sent",
         robot: "r1",
-        boot: 2,
+        generation: 2,
         host: "box",
         count: 3,
         payloads: 1,
@@ -120,7 +120,7 @@ describe("events", () => {
     const lines = (await output("inspect", run, "--stream", "events")).trimEnd().split("\n");
     const texts = lines.map((line) => line.replace(/^\S+ +events +/, ""));
     expect(texts).toEqual([
-      "r1  sent      peers r2,r4  boot 2  count 3  payloads 1  host box",
+      "r1  sent      peers r2,r4  generation 2  count 3  payloads 1  host box",
       "r1  merged    messageIds r2-1-7  lamport 12  known 4 of 8",
       'r2  invariant-violated  reason why  a word must never change: word 5 known "a" given 0xff by r9-1-1',
       "r1  written   file /tmp/x bytes 39 sha256 abc",
@@ -196,14 +196,14 @@ describe("what is shown", () => {
 test("--follow shows what was there and what comes, also for a robot that joins, until Ctrl-C", async () => {
   const { run, store } = await makeRun();
   await post(store, r1, [message(r2, words)]);
-  const args = ["inspect", run, "--follow", "--redis", redisUrl, "--dir", freshFolder()];
+  const args = ["inspect", run, "--follow", "--redis", redisUrl, "--dir", tempDirectory()];
   const following = startHearsay(args);
   await eventually(() => following.stdout().includes("r1  from r2"));
   await appendEvents(store.redis, store.keys, [{ kind: "ticked", robot: "r2", count: 41 }]);
   await eventually(() => following.stdout().includes("count 41"));
   const r7 = "r7" as RobotId;
   await post(store, r7, [message(r1, words)]);
-  await store.setRoster(r7, { host: "box", pid: 1, boot: 1, state: "running" });
+  await store.setRoster(r7, { host: "box", pid: 1, generation: 1, state: "running" });
   await eventually(() => following.stdout().includes("r7  from r1"));
   expect(following.stdout().match(/from r2/g)).toHaveLength(1);
   following.process.kill("SIGINT");

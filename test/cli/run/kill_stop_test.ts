@@ -6,10 +6,10 @@ import type { RosterEntry } from "../../../robots/redis/run_config.ts";
 import { eventually } from "../../support/eventually.ts";
 import { command, looks, type HandmadeRun, makeRun, r1, r2 } from "../fixture.ts";
 
-const entry = (boot: number, state: RosterEntry["state"]): RosterEntry => ({
+const entry = (generation: number, state: RosterEntry["state"]): RosterEntry => ({
   host: "box",
-  pid: 100 + boot,
-  boot,
+  pid: 100 + generation,
+  generation,
   state,
 });
 
@@ -67,8 +67,8 @@ describe("kill", () => {
     expect(JSON.parse((await said).stdout)).toMatchObject({
       run: made.run,
       robot: "r1",
-      before: { boot: 1, state: "running" },
-      after: { boot: 1, state: "failed" },
+      before: { generation: 1, state: "running" },
+      after: { generation: 1, state: "failed" },
     });
   });
 

@@ -11,14 +11,14 @@ import { eventOf } from "../../../robots/redis/event_stream.ts";
 import { robotId } from "../../../robots/engine/ids.ts";
 import { StreamEntry } from "../../../robots/transport/redis/stream_entry.ts";
 import { eventually } from "../../support/eventually.ts";
-import { freshFolder, startHearsay } from "../../support/hearsay.ts";
+import { tempDirectory, startHearsay } from "../../support/hearsay.ts";
 import { redisUrl } from "../../support/redis.ts";
 import { makeRun } from "../fixture.ts";
 
 test.runIf(process.platform === "linux")("stands still, says why, and goes on", async () => {
   const { run, store } = await makeRun({ config: { quietMs: 60_000 } });
   const r1 = robotId("r1");
-  const where = ["--redis", redisUrl, "--dir", freshFolder()];
+  const where = ["--redis", redisUrl, "--dir", tempDirectory()];
   const running = startHearsay(["robot", run, "--robot", r1, ...where]);
   const faults = async () => {
     const rows = await store.redis.xrangeBuffer(store.keys.events, "-", "+");
@@ -33,7 +33,7 @@ test.runIf(process.platform === "linux")("stands still, says why, and goes on", 
   await sendControl(store.redis, store.keys, { command: "pause", reason: "stop r1", ...order });
   await eventually(isStopped);
   await eventually(async () => !(await isStopped()));
-  expect(await faults()).toMatchObject([{ robot: r1, boot: 1, count: 1, reason: "stop r1" }]);
+  expect(await faults()).toMatchObject([{ robot: r1, generation: 1, count: 1, reason: "stop r1" }]);
   await sendControl(store.redis, store.keys, { command: "kill", reason: "kill r1", ...order });
   expect((await running.finished).code).not.toBe(0);
   expect((await faults()).map(({ reason }) => reason)).toEqual(["stop r1", "kill r1"]);

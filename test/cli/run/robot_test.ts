@@ -15,7 +15,7 @@ import type { RosterEntry } from "../../../robots/redis/run_config.ts";
 import type { RobotId } from "../../../robots/engine/ids.ts";
 import { decodeEvent, type HearsayEvent } from "../../../robots/runtime/events.ts";
 import { eventually } from "../../support/eventually.ts";
-import { freshFolder, hearsay, type Running, startHearsay } from "../../support/hearsay.ts";
+import { tempDirectory, hearsay, type Running, startHearsay } from "../../support/hearsay.ts";
 import { freshRun, redisUrl, startRedis } from "../../support/redis.ts";
 import { command, makeRun, message, post, r1, r2, SECRET } from "../fixture.ts";
 
@@ -24,7 +24,7 @@ const NEVER_QUIET = { quietMs: 3_600_000 };
 
 function startRobot(run: string, ...more: string[]): Running {
   const url = more.includes("--redis") ? [] : ["--redis", redisUrl];
-  return startHearsay(["robot", run, "--dir", freshFolder(), ...url, ...more]);
+  return startHearsay(["robot", run, "--dir", tempDirectory(), ...url, ...more]);
 }
 
 async function rosterOf(store: RunStore, robot: RobotId): Promise<RosterEntry | undefined> {
@@ -40,7 +40,7 @@ async function eventsOf({ redis, keys }: RunStore): Promise<HearsayEvent[]> {
 }
 
 /** Waits until `robot` lives in `process`. */
-async function livesIn(store: RunStore, robot: RobotId, { pid }: Running): Promise<void> {
+async function generationsIn(store: RunStore, robot: RobotId, { pid }: Running): Promise<void> {
   await eventually(async () => {
     const started = (await eventsOf(store)).some(
       (event) => event.kind === "started" && event.robot === robot,
@@ -57,7 +57,7 @@ async function killHard({ process: child }: Running): Promise<void> {
 
 test("robots that come one by one reconstruct the secret and end with the run", async () => {
   const { run, store } = await makeRun({ robots: 2 });
-  const dir = freshFolder();
+  const dir = tempDirectory();
   const robots = [1, 2].map(() => startHearsay(["robot", run, "--dir", dir, "--redis", redisUrl]));
   const ends = await Promise.all(robots.map(({ finished }) => finished));
   expect(ends.map(({ code }) => code)).toEqual([0, 0]);
@@ -78,35 +78,35 @@ test("ticks by timer need no BullMQ", async () => {
 test("SIGTERM ends it cleanly and frees its place", async () => {
   const { run, store, leases } = await makeRun({ config: NEVER_QUIET });
   const robot = startRobot(run);
-  await livesIn(store, r1, robot);
+  await generationsIn(store, r1, robot);
   robot.process.kill("SIGTERM");
   expect((await robot.finished).code).toBe(0);
   expect((await leases.holders([r1])).get(r1)).toBeUndefined();
-  expect(await rosterOf(store, r1)).toMatchObject({ state: "stopped", boot: 1 });
+  expect(await rosterOf(store, r1)).toMatchObject({ state: "stopped", generation: 1 });
   expect((await eventsOf(store)).at(-1)).toMatchObject({ kind: "stopped", robot: "r1" });
 });
 
 test("after kill -9 the next one takes its place in a new life, with its share", async () => {
   const { run, store } = await makeRun({ robots: 2, config: NEVER_QUIET });
   const first = startRobot(run, "--host-name", "box");
-  await livesIn(store, r1, first);
+  await generationsIn(store, r1, first);
   await killHard(first);
   const second = startRobot(run, "--host-name", "box");
-  await livesIn(store, r1, second);
+  await generationsIn(store, r1, second);
   expect(await rosterOf(store, r1)).toEqual({
     host: "box",
     pid: second.pid,
-    boot: 2,
+    generation: 2,
     state: "running",
   });
-  await eventually(async () => (await eventsOf(store)).some(({ boot }) => boot === 2));
+  await eventually(async () => (await eventsOf(store)).some(({ generation }) => generation === 2));
   const events = await eventsOf(store);
   expect(events.filter(({ kind }) => kind === "restarted")).toMatchObject([
-    { robot: "r1", boot: 2, host: "box" },
+    { robot: "r1", generation: 2, host: "box" },
   ]);
   await eventually(async () =>
     (await eventsOf(store)).some(
-      ({ kind, boot, known }) => kind === "started" && boot === 2 && known === 4,
+      ({ kind, generation, known }) => kind === "started" && generation === 2 && known === 4,
     ),
   );
 });
@@ -114,19 +114,19 @@ test("after kill -9 the next one takes its place in a new life, with its share",
 test("after the death of a machine another one takes its place when its lease runs out", async () => {
   const { run, store } = await makeRun({ robots: 1, config: NEVER_QUIET });
   const first = startRobot(run, "--host-name", "box-a");
-  await livesIn(store, r1, first);
+  await generationsIn(store, r1, first);
   await killHard(first);
   const second = startRobot(run, "--host-name", "box-b");
-  await livesIn(store, r1, second);
+  await generationsIn(store, r1, second);
   expect(await store.places()).toEqual(["r1"]);
 });
 
 test("joins with an empty share when every place is kept, and learns it all", async () => {
   const { run, store } = await makeRun({ robots: 1, config: NEVER_QUIET });
   const first = startRobot(run);
-  await livesIn(store, r1, first);
+  await generationsIn(store, r1, first);
   const second = startRobot(run);
-  await livesIn(store, r2, second);
+  await generationsIn(store, r2, second);
   await eventually(async () =>
     (await eventsOf(store)).some(({ robot, kind }) => robot === "r2" && kind === "converged"),
   );
@@ -140,7 +140,7 @@ test("joins with an empty share when every place is kept, and learns it all", as
 test("ends at once when another process holds its lease", async () => {
   const { run, store } = await makeRun({ config: NEVER_QUIET });
   const robot = startRobot(run);
-  await livesIn(store, r1, robot);
+  await generationsIn(store, r1, robot);
   await store.redis.set(store.keys.lease(r1), "thief/1");
   const { code, stderr } = await robot.finished;
   expect(code).toBe(1);
@@ -152,7 +152,7 @@ test("ends at once when another process holds its lease", async () => {
 test("obeys hearsay kill, and only for itself", async () => {
   const { run, store } = await makeRun({ robots: 2, config: NEVER_QUIET });
   const [first, second] = [startRobot(run, "--robot", "r1"), startRobot(run, "--robot", "r2")];
-  await Promise.all([livesIn(store, r1, first), livesIn(store, r2, second)]);
+  await Promise.all([generationsIn(store, r1, first), generationsIn(store, r2, second)]);
   const { code, stdout, stderr } = await command("kill", run, "r1");
   expect(stderr).toBe("");
   expect(stdout).toMatch(
@@ -170,7 +170,7 @@ test("obeys hearsay kill, and only for itself", async () => {
 test("a violated invariant ends it with exit code 70 and leaves the evidence", async () => {
   const { run, store, leases } = await makeRun({ config: NEVER_QUIET });
   const robot = startRobot(run, "--robot", "r1");
-  await livesIn(store, r1, robot);
+  await generationsIn(store, r1, robot);
   await post(store, r1, [message(r2, [{ index: 0, value: Buffer.from("forged ") }])]);
   expect((await robot.finished).code).toBe(70);
   expect((await leases.holders([r1])).get(r1)).toBeUndefined();
@@ -239,14 +239,14 @@ test("has nothing to do in a run that has ended", async () => {
 test("tells a Redis that has lost its memory who it is", async () => {
   const { url } = await startRedis();
   const { run, store, leases } = await makeRun({ url, config: NEVER_QUIET });
-  await store.nextBoot(r1, 4);
+  await store.nextGeneration(r1, 4);
   const robot = startRobot(run, "--redis", url);
-  await livesIn(store, r1, robot);
+  await generationsIn(store, r1, robot);
   await store.redis.flushall();
   await eventually(async () => (await rosterOf(store, r1))?.pid === robot.pid);
   await eventually(async () => (await leases.holders([r1])).get(r1) !== undefined);
   await eventually(async () => (await store.share(r1)) !== undefined);
-  await eventually(async () => (await store.redis.hget(store.keys.boots, "r1")) === "6");
+  await eventually(async () => (await store.redis.hget(store.keys.generations, "r1")) === "6");
   const { code } = await hearsay(["stop", run, "--redis", url]);
   expect(code).toBe(0);
   expect((await robot.finished).code).toBe(0);

@@ -6,7 +6,7 @@ import type { RunStatus } from "../../../cli/run/status_snapshot.ts";
 import { appendEvents, quarantine } from "../../../robots/redis/event_stream.ts";
 import { claimWinner } from "../../../robots/redis/winner_key.ts";
 import type { HearsayEvent } from "../../../robots/runtime/events.ts";
-import { freshFolder, hearsay } from "../../support/hearsay.ts";
+import { tempDirectory, hearsay } from "../../support/hearsay.ts";
 import {
   command,
   type HandmadeRun,
@@ -24,15 +24,20 @@ import {
 async function makeBusyRun(): Promise<HandmadeRun> {
   const made = await makeRun({ robots: 3 });
   const { store, leases } = made;
-  await store.setRoster(r1, { host: "box-a", pid: 11, boot: 3, state: "running" });
+  await store.setRoster(r1, { host: "box-a", pid: 11, generation: 3, state: "running" });
   await leases.acquire(r1, "box-a/10");
-  await store.setRoster(r2, { host: "box-b", pid: 12, boot: 1, state: "running" });
+  await store.setRoster(r2, { host: "box-b", pid: 12, generation: 1, state: "running" });
   const r4 = "r4" as typeof r1;
-  await store.setRoster(r4, { host: "box-a", pid: 14, boot: 1, state: "restarting" });
+  await store.setRoster(r4, { host: "box-a", pid: 14, generation: 1, state: "restarting" });
   await post(store, r2, [message(r1, [{ index: 0, value: WORDS[0]! }])]);
   await post(store, r2, [message(r1, [{ index: 0, value: WORDS[0]! }])]);
-  const started: HearsayEvent = { kind: "started", robot: "r1", boot: 3, known: 5, total: 8 };
-  const ticked: HearsayEvent = { kind: "ticked", robot: "r1", boot: 3, atMs: Date.now() - 400 };
+  const started: HearsayEvent = { kind: "started", robot: "r1", generation: 3, known: 5, total: 8 };
+  const ticked: HearsayEvent = {
+    kind: "ticked",
+    robot: "r1",
+    generation: 3,
+    atMs: Date.now() - 400,
+  };
   await appendEvents(store.redis, store.keys, [started, ticked]);
   const refused = { robot: r1, reason: "bad", source: "1-0", evidence: Buffer.from("x") };
   await quarantine(store.redis, store.keys, refused);
@@ -72,7 +77,7 @@ test("warns of places that nobody runs, but not of one that its host restarts", 
 });
 
 test("a run that has ended with a Redis of its own is not taken for a Redis that is missing", async () => {
-  const dir = freshFolder();
+  const dir = tempDirectory();
   await mkdir(join(dir, "gone"));
   // Nothing listens on port 1.
   const record = { run: "gone", redis: "redis://127.0.0.1:1", result: {} };
@@ -112,7 +117,7 @@ test("--json prints one object", async () => {
 describe("a run that has ended", () => {
   test("shows its winner and the file, and warns of nothing", async () => {
     const { run, store } = await makeBusyRun();
-    await claimWinner(store.redis, store.keys, { claimant: r3, boot: 2, digest: "abc" });
+    await claimWinner(store.redis, store.keys, { claimant: r3, generation: 2, digest: "abc" });
     await store.end("won", { file: "/tmp/secret.txt" });
     const stdout = await output("status", run);
     expect(stdout).toContain("winner      r3 in life 2, sha256 abc, wrote /tmp/secret.txt");
@@ -128,7 +133,7 @@ describe("a run that has ended", () => {
 
 test("shows nothing that a terminal would obey", async () => {
   const { run, store } = await makeRun({ robots: 1 });
-  await store.setRoster(r1, { host: "\u001b[2Jbox", pid: 1, boot: 1, state: "running" });
+  await store.setRoster(r1, { host: "\u001b[2Jbox", pid: 1, generation: 1, state: "running" });
   const { stdout } = await command("status", run);
   expect(stdout).toContain(String.raw`\u{1b}[2Jbox`);
   expect(stdout).not.toContain("\u001b");

@@ -113,9 +113,9 @@ test.for([...NEEDING_A_RUN, "kill"])("hearsay %s --help shows examples", async (
 });
 
 function temporaryFile(content: string): string {
-  const folder = mkdtempSync(join(tmpdir(), "hearsay-test-"));
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-  const file = join(folder, "plan.json");
+  const directory = mkdtempSync(join(tmpdir(), "hearsay-test-"));
+  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+  const file = join(directory, "plan.json");
   writeFileSync(file, content);
   return file;
 }

@@ -11,7 +11,7 @@ import { serveCommand } from "../../../cli/shared/serve.ts";
 import { openStore, type StoredRun } from "../../../coordinator/workbench/store.ts";
 import { serveStore } from "../../../coordinator/workbench/page/store_server.ts";
 import { eventually } from "../../support/eventually.ts";
-import { freshFolder } from "../../support/hearsay.ts";
+import { tempDirectory } from "../../support/hearsay.ts";
 
 interface Shown {
   readonly url: string;
@@ -21,9 +21,9 @@ interface Shown {
 
 /** A store with one run, and a secret beside it. */
 async function shown(): Promise<Shown> {
-  const folder = freshFolder();
-  const dir = join(folder, "store");
-  writeFileSync(join(folder, "secret.txt"), "secret");
+  const directory = tempDirectory();
+  const dir = join(directory, "store");
+  writeFileSync(join(directory, "secret.txt"), "secret");
   const run = await openStore(dir, { workload: "echo", seed: "7" }, new Date(0));
   await run.write("plan.json", '{"workload":"echo","seed":"7","nodes":["n0","n1"],"rate":5}');
   await run.write("results.json", '{"valid?":true,"net":{"servers":{"msgs-per-op":1.25}}}');

@@ -11,7 +11,7 @@ import { parseReplay } from "../../../coordinator/simulator/experiment/replay_fi
 import { SCENARIO_REPLAY } from "../../../coordinator/simulator/experiment/scenario_replay.ts";
 import { DEFAULT_SCENARIO } from "../../../coordinator/simulator/world/scenario.ts";
 import { simulate } from "../../../coordinator/simulator/world/simulate.ts";
-import { fake, inFreshFolder, planFile, scripted, sim } from "./fixture.ts";
+import { fake, inFreshDirectory, planFile, scripted, sim } from "./fixture.ts";
 
 describe("one run", () => {
   test("is the run of its seed, and says what came out", async () => {
@@ -57,7 +57,7 @@ describe("one run", () => {
     expect(stdout.endsWith(`\ntrace ${traceHash}\n`)).toBe(true);
     const lines = (await sim([...args, "--trace", "--json"])).stdout.trimEnd().split("\n");
     const steps = lines.map((line) => JSON.parse(line) as { kind: string });
-    expect(steps[0]).toMatchObject({ kind: "life-began", robot: 0, boot: 1, atMs: 0 });
+    expect(steps[0]).toMatchObject({ kind: "life-began", robot: 0, generation: 1, atMs: 0 });
     expect(steps.at(-1)).toEqual({ kind: "end", traceHash, violations: [] });
   });
 });
@@ -110,7 +110,7 @@ describe("a sweep", () => {
 
 describe("a failure", () => {
   test("is shrunk, written down, and can be seen again by the command that is printed", async () => {
-    const folder = inFreshFolder();
+    const directory = inFreshDirectory();
     const failing = scripted({ failing: [9, 5], failingRobots: 3 });
     const { code, stdout } = await sim(["--seeds", "1..20", ...failing], fake);
     expect(code).toBe(1);
@@ -122,7 +122,7 @@ describe("a failure", () => {
     );
     const [, path] = /^replay: hearsay sim --replay (\S+)$/m.exec(stdout)!;
     expect(path).toBe("runs/sim-5.json");
-    const parsed = parseReplay(readFileSync(join(folder, path!), "utf8"), SCENARIO_REPLAY);
+    const parsed = parseReplay(readFileSync(join(directory, path!), "utf8"), SCENARIO_REPLAY);
     expect(parsed).toMatchObject({
       ok: true,
       replay: {
@@ -140,7 +140,7 @@ describe("a failure", () => {
   });
 
   test("is named in JSON, and its command on stderr", async () => {
-    inFreshFolder();
+    inFreshDirectory();
     const out = "found.json";
     const args = ["--seed", "5", ...scripted({ failing: [5] }), "--json", "--out", out];
     const { code, stdout, stderr } = await sim(args, fake);
@@ -155,7 +155,7 @@ describe("a failure", () => {
   });
 
   test("is written as it is with --no-shrink", async () => {
-    inFreshFolder();
+    inFreshDirectory();
     const args = ["--seeds", "5", ...scripted({ failing: [5] }), "--no-shrink", "--out", "a.json"];
     const { code } = await sim(args, fake);
     expect(code).toBe(1);
@@ -165,7 +165,7 @@ describe("a failure", () => {
   });
 
   test("of a seed that cannot be part of a file's name gets another one", async () => {
-    inFreshFolder();
+    inFreshDirectory();
     const { stdout } = await sim(["--seed", "5 ../x", ...scripted({ failing: [5] })], fake);
     expect(stdout).toMatch(/^replay: hearsay sim --replay runs\/sim-[0-9a-f]{16}\.json$/m);
   });

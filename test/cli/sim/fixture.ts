@@ -8,10 +8,10 @@ import { join } from "node:path";
 import { onTestFinished, vi } from "vitest";
 
 import { simCommand } from "../../../cli/sim/command.ts";
-import type { SimSurroundings } from "../../../cli/sim/request.ts";
+import type { SimEnvironment } from "../../../cli/sim/request.ts";
 import { UserError } from "../../../robots/platform/user_error.ts";
 import type { FaultPlan } from "../../../robots/faults/plan.ts";
-import { freshFolder } from "../../support/hearsay.ts";
+import { tempDirectory } from "../../support/hearsay.ts";
 import {
   FAKE_SIMULATOR,
   type Script,
@@ -28,7 +28,7 @@ export interface Said {
 /** Runs `hearsay sim ARGS` in this process. */
 export async function sim(
   args: readonly string[],
-  surroundings: SimSurroundings = {},
+  environment: SimEnvironment = {},
 ): Promise<Said> {
   const said = { stdout: "", stderr: "" };
   const spies = (["stdout", "stderr"] as const).map((name) =>
@@ -39,7 +39,7 @@ export async function sim(
   );
   const before = process.exitCode;
   try {
-    await simCommand(surroundings).exitOverride().parseAsync(args, { from: "user" });
+    await simCommand(environment).exitOverride().parseAsync(args, { from: "user" });
     return { ...said, code: Number(process.exitCode) };
   } catch (error) {
     if (!(error instanceof UserError)) throw error;
@@ -50,11 +50,11 @@ export async function sim(
   }
 }
 
-export const fake: SimSurroundings = { simulator: FAKE_SIMULATOR };
+export const fake: SimEnvironment = { simulator: FAKE_SIMULATOR };
 
 /** A file with this content. */
 export function fileWith(content: string): string {
-  const path = join(freshFolder(), "file.json");
+  const path = join(tempDirectory(), "file.json");
   writeFileSync(path, content);
   return path;
 }
@@ -72,10 +72,10 @@ export function scripted(
 }
 
 /** Works in a fresh folder, where `runs` is put. */
-export function inFreshFolder(): string {
+export function inFreshDirectory(): string {
   const before = process.cwd();
-  const folder = freshFolder();
-  process.chdir(folder);
+  const directory = tempDirectory();
+  process.chdir(directory);
   onTestFinished(() => process.chdir(before));
-  return folder;
+  return directory;
 }

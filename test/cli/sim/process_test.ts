@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 
 import { eventually } from "../../support/eventually.ts";
-import { freshFolder, hearsay } from "../../support/hearsay.ts";
+import { tempDirectory, hearsay } from "../../support/hearsay.ts";
 import {
   inTerminal,
   noPseudoTerminal,
@@ -18,7 +18,7 @@ const SHIM = join(import.meta.dirname, "../../../bin/hearsay.mjs");
 /** Starts `hearsay sim ARGS` on a terminal. */
 function simOnTerminal(...args: string[]): { terminal: PseudoTerminal; text: () => string } {
   const command = [process.execPath, SHIM, "sim", ...args];
-  const terminal = inTerminal(command, { columns: 120, rows: 40, cwd: freshFolder() });
+  const terminal = inTerminal(command, { columns: 120, rows: 40, cwd: tempDirectory() });
   onTestFinished(() => terminal.kill());
   return { terminal, text: () => terminal.chunks.map(({ text }) => text).join("") };
 }

@@ -6,20 +6,20 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 
-import { freshFolder } from "../../support/hearsay.ts";
-import { inFreshFolder, sim } from "./fixture.ts";
+import { tempDirectory } from "../../support/hearsay.ts";
+import { inFreshDirectory, sim } from "./fixture.ts";
 
 const COUNTER = join(import.meta.dirname, "../../../docs/examples/counter.ts");
 
 test("finds the counter's bug, and replays it from another folder", async () => {
-  const folder = inFreshFolder();
+  const directory = inFreshDirectory();
   const found = await sim(["--system", COUNTER, "--swarm", "--seeds", "1..60", "--jobs", "1"]);
   expect(found.code).toBe(1);
   expect(found.stdout).toContain(`the system ${COUNTER}`);
   expect(found.stdout).toMatch(/smallest {4}\d robots?, 1 rule/);
   const [, replay] = /replay: hearsay sim --replay (\S+)/.exec(found.stdout)!;
-  inFreshFolder();
-  const again = await sim(["--replay", join(folder, replay!)]);
+  inFreshDirectory();
+  const again = await sim(["--replay", join(directory, replay!)]);
   expect(again.code).toBe(1);
   expect(again.stdout).toContain("the trace is as recorded");
   expect(again.stdout).toContain('is asked for "add": 1');
@@ -37,7 +37,7 @@ test.each([
   ["export default { create() {}, operation() {}, converged() {} };", "for invariants"],
   ["throw new Error('no');", "it cannot be imported: Error: no"],
 ])("says why %j is no system", async (code, problem) => {
-  const file = join(freshFolder(), "system.mjs");
+  const file = join(tempDirectory(), "system.mjs");
   writeFileSync(file, code);
   const said = await sim(["--system", file]);
   expect(said.code).toBe(2);

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 
 import { eventually } from "../../support/eventually.ts";
-import { type Finished, freshFolder, hearsay, startHearsay } from "../../support/hearsay.ts";
+import { type Finished, tempDirectory, hearsay, startHearsay } from "../../support/hearsay.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 const NODES = join(ROOT, "test/workbench");
@@ -20,7 +20,7 @@ const LOSING = [
 
 /** Runs `hearsay test` in a folder of its own. */
 async function test(...args: string[]): Promise<Finished & { readonly cwd: string }> {
-  const cwd = freshFolder();
+  const cwd = tempDirectory();
   return { ...(await hearsay(["test", ...args], { cwd })), cwd };
 }
 
@@ -105,7 +105,7 @@ describe("a module", () => {
   });
 
   it("that prints does not print into the verdict, and gets what stands behind --", async () => {
-    const cwd = freshFolder();
+    const cwd = tempDirectory();
     writeFileSync(
       join(cwd, "node.ts"),
       `export default (node) => {
@@ -122,7 +122,7 @@ describe("a module", () => {
   });
 
   it("that draws chance by itself is told what to use", async () => {
-    const cwd = freshFolder();
+    const cwd = tempDirectory();
     writeFileSync(
       join(cwd, "node.ts"),
       `export default (node) => node.on("echo", () => ({ type: "echo_ok", echo: Math.random() }));`,
@@ -135,7 +135,7 @@ describe("a module", () => {
 
 /** Tests a module of one node that answers echo so. */
 async function spoiled(source: string): Promise<Finished> {
-  const cwd = freshFolder();
+  const cwd = tempDirectory();
   writeFileSync(join(cwd, "node.ts"), source);
   return hearsay(["test", ...ECHO, "--module", "node.ts", "--no-shrink"], { cwd });
 }
@@ -144,7 +144,7 @@ describe("what else Maelstrom takes", () => {
   const MODULE = ["--module", right("echo")];
 
   it("names the nodes, and what nobody needs here changes nothing", async () => {
-    const hosts = join(freshFolder(), "hosts");
+    const hosts = join(tempDirectory(), "hosts");
     writeFileSync(hosts, "first\n\n  second\n");
     const named = [
       "-n",
@@ -224,7 +224,7 @@ describe("a module that spoils the run", () => {
 
 describe("a program", () => {
   it("runs in real time, and its words are kept", async () => {
-    const cwd = freshFolder();
+    const cwd = tempDirectory();
     writeFileSync(join(cwd, "node.sh"), NODE_SH, { mode: 0o755 });
     const { code, stdout } = await hearsay(
       ["test", ...ECHO, "--rate", "20", "--bin", "./node.sh", "--", right("echo")],
@@ -236,7 +236,7 @@ describe("a program", () => {
   });
 
   it("that ends by itself is told with its last words", async () => {
-    const cwd = freshFolder();
+    const cwd = tempDirectory();
     const script = "#!/bin/sh\necho 'no such table' >&2\nexit 3\n";
     writeFileSync(join(cwd, "node.sh"), script, { mode: 0o755 });
     const { code, stdout } = await hearsay(["test", ...ECHO, "--bin", "./node.sh"], { cwd });
@@ -246,7 +246,7 @@ describe("a program", () => {
   });
 
   it("leaves nothing behind on Ctrl-C, and what was seen is told", async () => {
-    const cwd = freshFolder();
+    const cwd = tempDirectory();
     const script = "#!/bin/sh\necho $$ > pid\nsleep 1000 &\necho $! > child\nexec sleep 1000\n";
     writeFileSync(join(cwd, "node.sh"), script.replaceAll("> ", `> ${cwd}/`), { mode: 0o755 });
     const running = startHearsay(["test", ...ECHO, "--bin", "./node.sh"], { cwd });

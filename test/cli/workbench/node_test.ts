@@ -8,7 +8,7 @@ import { describe, expect, it } from "vitest";
 
 import { nodeCommand } from "../../../cli/workbench/node.ts";
 import { PROGRAMS } from "../../../apps/glomers/programs.ts";
-import { freshFolder, hearsay } from "../../support/hearsay.ts";
+import { tempDirectory, hearsay } from "../../support/hearsay.ts";
 import { INIT, startNode, startNodeFile, writeModule } from "../../robots/node/fixture.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
@@ -150,7 +150,7 @@ describe("the programs that hearsay brings along", () => {
   it("run from any folder", async () => {
     const init = { src: "c1", dest: "n1", body: INIT };
     const child = spawn(process.execPath, [join(ROOT, "bin/hearsay.mjs"), "node", "echo"], {
-      cwd: freshFolder(),
+      cwd: tempDirectory(),
       stdio: ["pipe", "pipe", "ignore"],
     });
     let said = "";

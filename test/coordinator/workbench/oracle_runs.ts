@@ -28,15 +28,15 @@ export interface RecordedCounts {
   readonly "msg-count": number;
 }
 
-const FOLDER = new URL("../../oracle/maelstrom/", import.meta.url);
+const DIRECTORY = new URL("../../oracle/maelstrom/", import.meta.url);
 const HISTORY = ".history.jsonl.gz";
 
-export function recordedRuns(folder: URL = FOLDER): RecordedRun[] {
-  const names = readdirSync(folder).filter((file) => file.endsWith(HISTORY));
+export function recordedRuns(directory: URL = DIRECTORY): RecordedRun[] {
+  const names = readdirSync(directory).filter((file) => file.endsWith(HISTORY));
   return names.toSorted().map((file) => {
     const name = file.slice(0, -HISTORY.length);
-    const results = JSON.parse(read(folder, `${name}.results.json.gz`)) as RecordedResults;
-    const lines = read(folder, file).trim().split("\n");
+    const results = JSON.parse(read(directory, `${name}.results.json.gz`)) as RecordedResults;
+    const lines = read(directory, file).trim().split("\n");
     const events = lines.map((line) => JSON.parse(line) as RecordedEvent);
     const history = events
       .filter((event): event is ClientEvent => event.process !== "nemesis")
@@ -50,6 +50,6 @@ export function recordedRuns(folder: URL = FOLDER): RecordedRun[] {
 type ClientEvent = HistoryEvent & { readonly time: number; readonly "final?"?: boolean };
 type RecordedEvent = ClientEvent | { readonly process: "nemesis" };
 
-function read(folder: URL, file: string): string {
-  return gunzipSync(readFileSync(new URL(file, folder))).toString();
+function read(directory: URL, file: string): string {
+  return gunzipSync(readFileSync(new URL(file, directory))).toString();
 }

@@ -6,14 +6,14 @@ import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 
 import { fileName, listRuns, openStore } from "../../../coordinator/workbench/store.ts";
-import { freshFolder } from "../../support/hearsay.ts";
+import { tempDirectory } from "../../support/hearsay.ts";
 
 const NOW = new Date("2026-11-20T20:13:03.123Z");
 const ECHO = { workload: "echo", seed: "7" } as const;
 
 describe("a stored run", () => {
   test("has a folder named for its workload, time and seed, and is the latest", async () => {
-    const dir = freshFolder();
+    const dir = tempDirectory();
     const run = await openStore(dir, ECHO, NOW);
     expect(run.path).toBe(join(dir, "echo", "20261120T201303.123Z-7"));
     await openStore(dir, { workload: "g-set", seed: "8" }, NOW);
@@ -21,7 +21,7 @@ describe("a stored run", () => {
   });
 
   test("keeps what is written, at once or bit by bit", async () => {
-    const run = await openStore(freshFolder(), ECHO, NOW);
+    const run = await openStore(tempDirectory(), ECHO, NOW);
     await run.write("results.json", "{}");
     const log = await run.stream("node-logs/n0.log");
     log.write("one\n");
@@ -31,7 +31,7 @@ describe("a stored run", () => {
   });
 
   test("never shares its folder with one that began in the same millisecond", async () => {
-    const dir = freshFolder();
+    const dir = tempDirectory();
     const runs = await Promise.all([1, 2, 3].map(() => openStore(dir, ECHO, NOW)));
     expect(new Set(runs.map(({ path }) => path)).size).toBe(3);
   });
@@ -39,20 +39,20 @@ describe("a stored run", () => {
   test.each(["../x", "/etc/x", "a/b/c", "..", "", "a\\b", ".hidden"])(
     "refuses a file named %j",
     async (name) => {
-      const run = await openStore(freshFolder(), ECHO, NOW);
+      const run = await openStore(tempDirectory(), ECHO, NOW);
       await expect(run.write(name, "")).rejects.toThrow(/its name must be plain/);
     },
   );
 
   test("takes any seed", async () => {
-    const dir = freshFolder();
+    const dir = tempDirectory();
     const run = await openStore(dir, { workload: "echo", seed: `../${"x".repeat(500)}` }, NOW);
     expect(run.path.startsWith(join(dir, "echo", "20261120T201303.123Z-_"))).toBe(true);
     expect(fileName("..")).toBe("_");
   });
 
   test("says in one line that it cannot be written", async () => {
-    const file = join(freshFolder(), "file");
+    const file = join(tempDirectory(), "file");
     writeFileSync(file, "");
     await expect(openStore(file, ECHO, NOW)).rejects.toThrow(
       /^cannot store the test because .*: got E/,
@@ -62,7 +62,7 @@ describe("a stored run", () => {
 
 describe("the list", () => {
   test("has the newest first, with its verdict, and passes over what is no run", async () => {
-    const dir = freshFolder();
+    const dir = tempDirectory();
     const older = await openStore(dir, ECHO, NOW);
     await older.write("results.json", '{"valid?":false,"net":{"servers":{"msgs-per-op":2.5}}}');
     await older.write("plan.json", '{"seed":"7","rate":5}');
@@ -88,7 +88,7 @@ describe("the list", () => {
   });
 
   test("says in one line that there is no store", async () => {
-    await expect(listRuns(join(freshFolder(), "none"))).rejects.toThrow(
+    await expect(listRuns(join(tempDirectory(), "none"))).rejects.toThrow(
       /the store must be a folder/,
     );
   });

@@ -66,8 +66,8 @@ test("of lives that have ended only those are remembered of which something is h
     versions.mention(origin, 5);
   }
   versions.release("a.1", 3, "x");
-  const last = [9, 8, 1, 0].map((upTo) => versions.lastLifeOf("a", upTo));
-  expect([...last, versions.lastLifeOf("c")]).toEqual([9, 2, 1, 0, 0]);
+  const last = [9, 8, 1, 0].map((upTo) => versions.lastGenerationOf("a", upTo));
+  expect([...last, versions.lastGenerationOf("c")]).toEqual([9, 2, 1, 0, 0]);
   versions.forget("a.", 8);
   expect(versions.seen()).toEqual(new Map([["a.", 8]]));
   expect([...versions.newer(new Map())].map(({ origin }) => origin)).toEqual(["a.2", "a.9", "b.1"]);
@@ -81,7 +81,7 @@ test("of lives that have ended only those are remembered of which something is h
 test("no peer can say that this life has ended", () => {
   const versions = new ReplacedVersions("a.9");
   versions.adopt(new Map([["a.", 9]]));
-  expect([versions.seen().size, versions.lastLifeOf("a")]).toEqual([0, 9]);
+  expect([versions.seen().size, versions.lastGenerationOf("a")]).toEqual([0, 9]);
   versions.adopt(new Map([["a.", 8]]));
   expect(versions.seen()).toEqual(new Map([["a.", 8]]));
 });

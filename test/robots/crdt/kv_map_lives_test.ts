@@ -33,7 +33,7 @@ function settle(a: KvMap, b: KvMap): void {
 describe("when the lives of a node are forgotten", () => {
   test("others forget them, too, and nothing is left to collect", () => {
     const { a, b } = begun();
-    expect([a.forgetLives("a", 1), a.forgetLives("a", 1)]).toEqual([true, false]);
+    expect([a.forgetGenerations("a", 1), a.forgetGenerations("a", 1)]).toEqual([true, false]);
     expect([a.isCollected, b.isCollected]).toEqual([false, true]);
     settle(a, b);
     for (const map of [a, b]) {
@@ -48,7 +48,7 @@ describe("when the lives of a node are forgotten", () => {
   test("what was deleted stays so, even if it comes again", () => {
     const { a, b, old } = begun();
     a.delete("x", 20);
-    a.forgetLives("a", 1);
+    a.forgetGenerations("a", 1);
     settle(a, b);
     expect([a.size, b.size]).toEqual([1, 1]);
     b.join(old, 30);
@@ -59,7 +59,7 @@ describe("when the lives of a node are forgotten", () => {
     const { a, b } = begun();
     a.set("x", ONE, 20);
     expect([...a.history("x")!.clock.keys()]).toEqual(["a.1", "a.2"]);
-    a.forgetLives("a", 1);
+    a.forgetGenerations("a", 1);
     a.set("x", ONE, 20);
     expect(a.history("x")!.clock.size, "b may not have seen all of them").toBe(2);
     settle(a, b);

@@ -5,23 +5,26 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import {
-  endedLivesOf,
+  endedGenerationsOf,
   forgetEnded,
   hasEnded,
-  isEndedLives,
-  lifeName,
+  isEndedGenerations,
+  generationName,
   nodeOf,
-  numberOfLife,
+  numberOfGeneration,
 } from "../../../robots/crdt/lives.ts";
 
 test("a name says whose life it is, and which", () => {
   const ids = fc.stringMatching(/^[a-z0-9._]{1,8}$/);
   fc.assert(
-    fc.property(ids, fc.maxSafeNat(), fc.maxSafeNat(), (id, life, other) => {
-      const name = lifeName({ id, life });
-      expect([nodeOf(name), numberOfLife(name)]).toEqual([id, life]);
-      expect([isEndedLives(name), isEndedLives(endedLivesOf(id))]).toEqual([false, true]);
-      expect(hasEnded(new Map([[endedLivesOf(id), other]]), name)).toBe(life <= other);
+    fc.property(ids, fc.maxSafeNat(), fc.maxSafeNat(), (id, generation, other) => {
+      const name = generationName({ id, generation });
+      expect([nodeOf(name), numberOfGeneration(name)]).toEqual([id, generation]);
+      expect([isEndedGenerations(name), isEndedGenerations(endedGenerationsOf(id))]).toEqual([
+        false,
+        true,
+      ]);
+      expect(hasEnded(new Map([[endedGenerationsOf(id), other]]), name)).toBe(generation <= other);
     }),
   );
 });

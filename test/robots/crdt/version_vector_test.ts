@@ -54,7 +54,7 @@ function merged(versions: Iterable<readonly [origin: string, version: number]>):
 }
 
 /** All vectors of two lives of a node, versions up to 2, and how many of its lives have ended: up to 3. */
-const lives = [0, 1, 2].flatMap((first) =>
+const generations = [0, 1, 2].flatMap((first) =>
   [0, 1, 2].flatMap((second) =>
     [0, 1, 2, 3].map((ended) => {
       const versions = Object.entries({ "a.1": first, "a.2": second, "a.": ended });
@@ -116,7 +116,8 @@ describe("merge, meet and compare", () => {
   });
 
   test("keep them where lives have ended", () => {
-    for (const a of lives) for (const b of lives) for (const c of lives) mustKeepTheLaws(a, b, c);
+    for (const a of generations)
+      for (const b of generations) for (const c of generations) mustKeepTheLaws(a, b, c);
     const seen = new Map(Object.entries({ "a.1": 7, "a.2": 9 }));
     expect(compareVersions(seen, new Map([["a.", 1]]))).toBe("concurrent");
     // It has seen no more, but knows that there will be no more.

@@ -51,7 +51,7 @@ class World {
     const ids = Array.from({ length: medium.robotCount }, (_, i) => robotId(`r${i}`));
     this.robots = ids.map((id, i) => {
       const replica = new GSet([i], ids.length);
-      return new Robot({ id, boot: 1, replica, exchange, quietMs: 50, nowMs: 0 });
+      return new Robot({ id, generation: 1, replica, exchange, quietMs: 50, nowMs: 0 });
     });
     const roster = new Roster(ids);
     for (const robot of this.robots) robot.setPeers(roster);

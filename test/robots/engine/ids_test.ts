@@ -27,10 +27,10 @@ test.each(["", "-1", "r 1", "r1\n", "é", "r{1}", "r:1", `${SIXTY_FOUR}x`])(
 test("message ids are read back in one way only", () => {
   const anyName = fc.stringMatching(/^[A-Za-z0-9_.][A-Za-z0-9_.-]{0,7}$/);
   fc.assert(
-    fc.property(anyName, fc.nat(), fc.nat(), (name, boot, seq) => {
-      const id = messageId({ from: robotId(name), boot, seq });
+    fc.property(anyName, fc.nat(), fc.nat(), (name, generation, seq) => {
+      const id = messageId({ from: robotId(name), generation, seq });
       const [, from, ...numbers] = /^(.*)-(\d+)-(\d+)$/.exec(id)!;
-      expect([from, ...numbers]).toEqual([name, String(boot), String(seq)]);
+      expect([from, ...numbers]).toEqual([name, String(generation), String(seq)]);
     }),
   );
 });

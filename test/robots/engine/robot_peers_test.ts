@@ -17,7 +17,7 @@ const NAMES = ["a", "b", "c", "d", "e"].map(robotId);
 const [A, B] = NAMES as [RobotId, RobotId];
 
 function robotOf(id: RobotId, fanout = 1, items: readonly number[] = []) {
-  return new Robot({ id, boot: 1, replica: new GSet(items), fanout, quietMs: 100, nowMs: 0 });
+  return new Robot({ id, generation: 1, replica: new GSet(items), fanout, quietMs: 100, nowMs: 0 });
 }
 
 /** The middle of the `nth` of `count` equal parts of [0, 1). */
@@ -125,7 +125,7 @@ function asked(from: RobotId, roster: readonly RobotId[], sender?: number) {
   const robot = robotOf(A, 1, [1]);
   robot.setPeers(new Roster(roster));
   const content = { summary: new Set([2]), update: [3], wantsUpdate: true, offersUpdate: true };
-  const message = { from, boot: 1, seq: 1, lamport: 1, ...content };
+  const message = { from, generation: 1, seq: 1, lamport: 1, ...content };
   const effects = effectsOf<ReadonlySet<number>, readonly number[]>((performed) =>
     robot.receive(message, 0, performed, sender),
   );

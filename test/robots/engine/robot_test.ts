@@ -29,15 +29,15 @@ interface Setup {
   readonly total?: number;
   readonly exchange?: Exchange;
   readonly fanout?: number;
-  readonly boot?: number;
+  readonly generation?: number;
   readonly nowMs?: number;
 }
 
 function robot(setup: Setup = {}) {
-  const { id = A, items = [], total, exchange, fanout, boot = 1, nowMs = 0 } = setup;
+  const { id = A, items = [], total, exchange, fanout, generation = 1, nowMs = 0 } = setup;
   const created = new Robot({
     id,
-    boot,
+    generation,
     replica: new GSet(items, total),
     quietMs: QUIET_MS,
     nowMs,
@@ -51,7 +51,7 @@ function robot(setup: Setup = {}) {
 function update(...items: number[]): GossipMessage {
   return {
     from: B,
-    boot: 1,
+    generation: 1,
     seq: 1,
     lamport: 1,
     wantsUpdate: false,
@@ -169,8 +169,11 @@ describe("the message handed to send()", () => {
 
   test("has nothing of the one before, whatever that was and whoever sent it", () => {
     const { kept, effects } = recorder((message) => ({ ...message }));
-    const [a, b] = [robot({ items: [1], boot: 2 }), robot({ id: B, items: [3], boot: 4 })];
-    const question = { from: B, boot: 1, seq: 1, lamport: 6, update: undefined };
+    const [a, b] = [
+      robot({ items: [1], generation: 2 }),
+      robot({ id: B, items: [3], generation: 4 }),
+    ];
+    const question = { from: B, generation: 1, seq: 1, lamport: 6, update: undefined };
     const wants = {
       ...question,
       wantsUpdate: true,
@@ -185,9 +188,9 @@ describe("the message handed to send()", () => {
     a.receive(wants, 0, effects);
     const [no, yes] = [false, true];
     const [ofA, ofB] = [new Set([1]), new Set([3])];
-    const shown = kept.map(({ from, boot, seq, lamport, ...rest }) => {
+    const shown = kept.map(({ from, generation, seq, lamport, ...rest }) => {
       const { wantsUpdate, offersUpdate, summary, update: items } = rest;
-      return [`${from}-${boot}-${seq} ${lamport}`, wantsUpdate, offersUpdate, summary, items];
+      return [`${from}-${generation}-${seq} ${lamport}`, wantsUpdate, offersUpdate, summary, items];
     });
     expect(shown).toEqual([
       ["a-2-1 1", yes, yes, ofA, undefined],
@@ -199,13 +202,13 @@ describe("the message handed to send()", () => {
   });
 });
 
-test("messages are named by robot, boot and place, and their stamps follow what was received", () => {
-  const a = robot({ boot: 3 });
+test("messages are named by robot, generation and place, and their stamps follow what was received", () => {
+  const a = robot({ generation: 3 });
   const first = sends(ticked(a, 0, ALWAYS_FIRST))[0]!;
-  expect(first).toMatchObject({ from: A, boot: 3, seq: 1, lamport: 1 });
+  expect(first).toMatchObject({ from: A, generation: 3, seq: 1, lamport: 1 });
   received(a, { ...update(), lamport: 41 }, 0);
   const second = sends(ticked(a, 0, ALWAYS_FIRST))[0]!;
-  expect(second).toMatchObject({ from: A, boot: 3, seq: 2, lamport: 43 });
+  expect(second).toMatchObject({ from: A, generation: 3, seq: 2, lamport: 43 });
   expect([first, second].map(messageId)).toEqual(["a-3-1", "a-3-2"]);
   expect(a.lamport).toBe(43);
 });

@@ -23,13 +23,25 @@ const TICKS_MAX = 3000;
 function robotOf(name: string, state: GSet | KvMap, peers: readonly string[]) {
   const id = robotId(name);
   const replica = new StateReplica<GSet | KvMap>(state, { messageBytesMax: 512 });
-  const robot = new Robot<undefined, Uint8Array>({ id, boot: 1, replica, quietMs: 50, nowMs: 0 });
+  const robot = new Robot<undefined, Uint8Array>({
+    id,
+    generation: 1,
+    replica,
+    quietMs: 50,
+    nowMs: 0,
+  });
   robot.setPeers(new Roster(peers.map(robotId)));
   return robot;
 }
 
 function said(from: string, update: Uint8Array): Said {
-  return { ...emptyDraft<undefined, Uint8Array>(), from: robotId(from), boot: 1, seq: 1, update };
+  return {
+    ...emptyDraft<undefined, Uint8Array>(),
+    from: robotId(from),
+    generation: 1,
+    seq: 1,
+    update,
+  };
 }
 
 describe("robots that hold maps", () => {
@@ -41,7 +53,7 @@ describe("robots that hold maps", () => {
       const states = ids.map((id) => new KvMap(id));
       const robots = ids.map((id, i) => {
         const replica = new StateReplica(states[i]!, { strategy, messageBytesMax: 512 });
-        const robot = new Robot({ id, boot: 1, replica, quietMs: 50, nowMs: 0 });
+        const robot = new Robot({ id, generation: 1, replica, quietMs: 50, nowMs: 0 });
         robot.setPeers(new Roster(ids));
         return robot;
       });

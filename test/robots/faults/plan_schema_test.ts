@@ -44,7 +44,7 @@ test("takes the example of each kind as it is, also through JSON", () => {
 
 test("asks of each kind for every field that is not optional, and takes no other", () => {
   for (const rule of examplePlan().rules) {
-    expect(problem({ ...rule, colour: "red" })).toMatch(
+    expect(problem({ ...rule, color: "red" })).toMatch(
       /^rules\[0\] must have only the fields kind,/,
     );
     const { afterMs: _, untilMs: __, ...fields } = rule;

@@ -8,7 +8,7 @@ import { KeyedRandom } from "../../../robots/engine/random.ts";
 import { drawNames, ruleKeys } from "../../../robots/faults/draws.ts";
 import { faultOf } from "../../../robots/faults/fault.ts";
 import { FaultyClocks } from "../../../robots/faults/faulty_clocks.ts";
-import { LifeFaults } from "../../../robots/faults/life_faults.ts";
+import { LifecycleFaults } from "../../../robots/faults/life_faults.ts";
 import {
   appliesAt,
   familyOf,
@@ -103,7 +103,7 @@ function firings(rule: Rule): number {
   const { note } = injector;
   const ticks = new TickFaults(plan, "", EXAMPLE_ROBOTS, note);
   const clocks = new FaultyClocks(plan, "", EXAMPLE_ROBOTS, note);
-  const lives = new LifeFaults(plan, "", EXAMPLE_ROBOTS, note);
+  const generations = new LifecycleFaults(plan, "", EXAMPLE_ROBOTS, note);
   const store = new StoreFaults(plan, "", EXAMPLE_ROBOTS, note);
   if (isStrikingRule(rule) && !rule.kind.startsWith("clock-")) {
     const draws = new KeyedRandom(plan.seed!);
@@ -116,20 +116,20 @@ function firings(rule: Rule): number {
   for (let atMs = 0, n = 0; atMs < MINUTE_MS; atMs += 50) {
     for (const [robot, from] of EXAMPLE_ROBOTS.entries()) {
       n += 1;
-      if (atMs === 0) lives.lateStartMs(robot);
+      if (atMs === 0) generations.lateStartMs(robot);
       clocks.read(robot, atMs);
       ticks.fate(robot, n, atMs);
-      lives.slowMs(robot, atMs);
+      generations.slowMs(robot, atMs);
       for (const to of EXAMPLE_ROBOTS.filter((other) => other !== from)) {
         injector.fate(from, to, atMs, BYTES, n % 2 === 0);
       }
       if (atMs % 1000 > 0) continue;
-      lives.deathAfterStart(robot, atMs);
+      generations.deathAfterStart(robot, atMs);
       store.claim(robot, n, atMs);
       store.awayMs(robot, atMs);
-      lives.diesAtClaim(robot, atMs);
+      generations.diesAtClaim(robot, atMs);
       store.failsToWrite(robot, n, atMs);
-      lives.diesAtWrite(robot, atMs);
+      generations.diesAtWrite(robot, atMs);
     }
   }
   return injector.fired[0]!;

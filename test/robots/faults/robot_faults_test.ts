@@ -4,7 +4,7 @@
  * @module
  */
 import { describe, expect, test } from "vitest";
-import { LifeFaults } from "../../../robots/faults/life_faults.ts";
+import { LifecycleFaults } from "../../../robots/faults/life_faults.ts";
 import type { FaultPlan, Rule } from "../../../robots/faults/plan.ts";
 import { ANSWERED, StoreFaults } from "../../../robots/faults/store_faults.ts";
 import { ON_TIME, TickFaults } from "../../../robots/faults/tick_faults.ts";
@@ -35,13 +35,13 @@ const MANY = Array.from({ length: 10_000 }, (_, i) => i);
 test("plans without such rules are idle and change nothing", () => {
   const loss: Rule = { kind: "loss", rate: 1 };
   const ticks = under(TickFaults, loss).faults;
-  const lives = under(LifeFaults, loss).faults;
+  const generations = under(LifecycleFaults, loss).faults;
   const store = under(StoreFaults, loss).faults;
-  expect([ticks.idle, lives.idle, store.idle]).toEqual([true, true, true]);
+  expect([ticks.idle, generations.idle, store.idle]).toEqual([true, true, true]);
   expect(ticks.fate(0, 1, 0)).toBe(ON_TIME);
-  expect([lives.lateStartMs(0), lives.slowMs(0, 0)]).toEqual([0, 0]);
-  expect(lives.deathAfterStart(0, 0)).toBeUndefined();
-  expect([lives.diesAtClaim(0, 0), lives.diesAtWrite(0, 0)]).toEqual([false, false]);
+  expect([generations.lateStartMs(0), generations.slowMs(0, 0)]).toEqual([0, 0]);
+  expect(generations.deathAfterStart(0, 0)).toBeUndefined();
+  expect([generations.diesAtClaim(0, 0), generations.diesAtWrite(0, 0)]).toEqual([false, false]);
   expect(store.claim(0, 1, 0)).toBe(ANSWERED);
   expect([store.failsToWrite(0, 1, 0), store.awayMs(0, 0)]).toEqual([false, 0]);
 });
@@ -102,7 +102,7 @@ describe("ticks", () => {
 describe("lives", () => {
   test("robots start late and are slow, by the sum of the rules about them", () => {
     const { faults, fired } = under(
-      LifeFaults,
+      LifecycleFaults,
       { kind: "late-start", delayMs: 100, robots: ["r1", "r2"] },
       { kind: "late-start", delayMs: 50, robots: ["r2"] },
       { kind: "slow", delayMs: 3, afterMs: 10 },
@@ -114,7 +114,7 @@ describe("lives", () => {
 
   test("a crash loop ends its victim's next lives, so many times", () => {
     const rule: Rule = { kind: "crash-loop", times: 3, downMs: 20, robots: ["r2"], afterMs: 100 };
-    const { faults, fired } = under(LifeFaults, rule);
+    const { faults, fired } = under(LifecycleFaults, rule);
     expect(faults.deathAfterStart(1, 0), "before the window").toBeUndefined();
     expect(faults.deathAfterStart(1, 100), "before the death that begins it").toBeUndefined();
     expect(faults.deathAfterStart(0, 200), "another robot").toBeUndefined();
@@ -130,23 +130,23 @@ describe("lives", () => {
   });
 
   test("a crash loop has one victim", () => {
-    const { faults } = under(LifeFaults, { kind: "crash-loop", times: 3, downMs: 20 });
+    const { faults } = under(LifecycleFaults, { kind: "crash-loop", times: 3, downMs: 20 });
     const dies = ROBOTS.map((_, robot) => faults.deathAfterStart(robot, 200) !== undefined);
     expect(dies.filter(Boolean)).toHaveLength(1);
   });
 
   test("a crash loop ends with its window, and never begins in one that is too short", () => {
     const rule: Rule = { kind: "crash-loop", times: 3, downMs: 20, robots: ["r2"], untilMs: 100 };
-    const { faults } = under(LifeFaults, rule);
+    const { faults } = under(LifecycleFaults, rule);
     expect(faults.deathAfterStart(1, 99)).toBeDefined();
     expect(faults.deathAfterStart(1, 100)).toBeUndefined();
-    const never = under(LifeFaults, { ...rule, untilMs: 1e-9 });
+    const never = under(LifecycleFaults, { ...rule, untilMs: 1e-9 });
     expect(never.faults.deathAfterStart(1, 0)).toBeUndefined();
   });
 
   test("claimants and writers die so often, whoever they are", () => {
     const { faults, fired } = under(
-      LifeFaults,
+      LifecycleFaults,
       { kind: "crash-at-claim", times: 2 },
       { kind: "crash-at-write", times: 1, robots: ["r3"] },
       { kind: "crash-at-claim", times: 1, robots: ["r1"] },
@@ -164,7 +164,7 @@ describe("lives", () => {
 
   test("deaths before this process count", () => {
     const rules: Rule[] = [{ kind: "crash-at-claim", times: 3 }];
-    const faults = new LifeFaults({ rules }, "7", ROBOTS, () => {}, [2]);
+    const faults = new LifecycleFaults({ rules }, "7", ROBOTS, () => {}, [2]);
     expect([faults.diesAtClaim(0, 0), faults.diesAtClaim(0, 0)]).toEqual([true, false]);
   });
 });

@@ -59,9 +59,9 @@ describe("a journal", () => {
 
   it("holds the last of what was replaced, and stays small over many lives", () => {
     const disk = new MemoryDisk();
-    for (let lives = 1; lives <= 3; lives++) {
-      const { counter, journal } = counterOn(disk, `life ${lives}`);
-      expect(counter.value).toBe(10_000 * (lives - 1));
+    for (let generations = 1; generations <= 3; generations++) {
+      const { counter, journal } = counterOn(disk, `life ${generations}`);
+      expect(counter.value).toBe(10_000 * (generations - 1));
       for (let n = 0; n < 10_000; n++) {
         counter.increment();
         journal.save();

@@ -21,14 +21,14 @@ import { nodes, trial } from "../../workbench/parts/trial.ts";
 import { HandDriven, readyNode } from "../node/fixture.ts";
 
 const PEER = robotId("n2");
-const FROM_PEER = { from: PEER, boot: 1, seq: 1 };
+const FROM_PEER = { from: PEER, generation: 1, seq: 1 };
 
 /** A node that gossips a set, and what it is made of. */
 function setNode(options: GossipOptions = {}, luck = 0, id = "n1", ids = ["n1", "n2", "n3"]) {
   const set = new GSet();
   let gossip: Gossip | undefined;
-  const program = (life: Node): void => {
-    gossip = gossiping(life, set, options);
+  const program = (generation: Node): void => {
+    gossip = gossiping(generation, set, options);
   };
   const node = new HandDriven(program, { luck });
   node.hear({ type: "init", msg_id: 1, node_id: id, node_ids: ids }, "c0");
@@ -211,14 +211,14 @@ describe("greetings", () => {
 
 describe("a life", () => {
   it("has another number than the one before, so that message ids never come again", async () => {
-    const boots = [0.1, 0.2].map((luck) => {
+    const generations = [0.1, 0.2].map((luck) => {
       const { node, set, gossip } = setNode({}, luck);
       set.add("x");
       gossip.push();
-      return decoded(node.bodies()[0]!).boot;
+      return decoded(node.bodies()[0]!).generation;
     });
-    expect(new Set(boots).size).toBe(2);
-    expect(boots.every((boot) => boot >= 1)).toBe(true);
+    expect(new Set(generations).size).toBe(2);
+    expect(generations.every((generation) => generation >= 1)).toBe(true);
   });
 
   it("asks at once for what it may have forgotten", async () => {
@@ -303,7 +303,7 @@ describe("options", () => {
 
   it("that make no sense are refused", () => {
     for (const options of [{ periodMs: 0 }, { pushMs: -1 }, { fanout: 0 }, { fanout: NaN }]) {
-      const node = readyNode((life: Node) => void gossiping(life, new GSet(), options));
+      const node = readyNode((generation: Node) => void gossiping(generation, new GSet(), options));
       expect(String(node.broken)).toMatch(/cannot gossip because/);
     }
   });

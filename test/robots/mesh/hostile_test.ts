@@ -41,7 +41,7 @@ test("forged, damaged and repeated messages do no lasting harm", () => {
   }
   expect(heapBytes() - before).toBeLessThan(GROWTH_BYTES_MAX);
   world.until(() =>
-    nodes.every(({ core }) => nodes.every((each) => core.lives(each.core.state.node))),
+    nodes.every(({ core }) => nodes.every((each) => core.generations(each.core.state.node))),
   );
   a!.store.set("m\0x", "still there");
   world.until(() => nodes.every(({ store }) => store.get("m\0x") === "still there"));
@@ -56,7 +56,7 @@ test("made-up members are forgotten, and the real ones are not", () => {
   for (let i = 0; i < MESSAGES; i++) {
     const stranger = {
       id: `x${i}`,
-      life: 1 + i,
+      generation: 1 + i,
       incarnation: 0,
       address: "",
       status: "alive",

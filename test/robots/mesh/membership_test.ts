@@ -64,7 +64,8 @@ test(`${CROWD} nodes that are restarted at once know each other within 10 s`, ()
   const [world, nodes] = meshOf(CROWD);
   const again = nodes.map((_, i) => world.begin(`n${i}`, { peers: ["n0"] }));
   const all = again.map(({ core }) => core.state.node);
-  const last = (): boolean => again.every(({ core }) => all.every((name) => core.lives(name)));
+  const last = (): boolean =>
+    again.every(({ core }) => all.every((name) => core.generations(name)));
   expect(
     world.until(() => again.every(({ core }) => core.membership.size === CROWD) && last()),
   ).toBeLessThan(10_000);

@@ -8,7 +8,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 
 import { Mesh, type MeshOptions, type PeerEvent } from "../../../robots/mesh/mod.ts";
 import { MemoryNetwork } from "../../../robots/transport/memory_network.ts";
-import { freshFolder } from "../../support/hearsay.ts";
+import { tempDirectory } from "../../support/hearsay.ts";
 
 const PATIENCE = { timeout: 60_000, interval: 20 };
 
@@ -184,7 +184,7 @@ test("any address but loopback wants a key", async () => {
 });
 
 test("with a folder a node begins with what it had, alone too", async () => {
-  const dir = freshFolder();
+  const dir = tempDirectory();
   const first = await Mesh.open({ id: "a", dir });
   first.set("kept", [1, 2]);
   first.counter("starts").add();
@@ -224,7 +224,7 @@ test("of two nodes with one name the one that was started later leaves, whomever
 });
 
 test("a mesh can be closed twice, and what waits for it hears of that", async () => {
-  const mesh = await Mesh.open({ id: "a", dir: freshFolder() });
+  const mesh = await Mesh.open({ id: "a", dir: tempDirectory() });
   const joined = mesh.joined();
   await Promise.all([mesh.close(), mesh.close()]);
   await mesh.close();
@@ -238,7 +238,7 @@ async function printedBy(code: string, shell = "exec"): Promise<string> {
     const mesh = await Mesh.open({ id: "a", dir: process.argv[1] });
     ${code}
     await mesh.close();`;
-  const args = ["--input-type=module-typescript", "--eval", program, freshFolder()];
+  const args = ["--input-type=module-typescript", "--eval", program, tempDirectory()];
   const script = `${shell} "$0" "$@"`;
   return (await promisify(execFile)("sh", ["-c", script, process.execPath, ...args])).stdout;
 }

@@ -8,9 +8,9 @@ import { seededRandom } from "../../../robots/engine/random.ts";
 import {
   MeshCore,
   type MeshCoreOptions,
-  type MeshSurroundings,
+  type MeshEnvironment,
 } from "../../../robots/mesh/mesh_core.ts";
-import { newLife } from "../../../robots/engine/life_number.ts";
+import { newGeneration } from "../../../robots/engine/life_number.ts";
 import { MeshStore } from "../../../robots/mesh/mesh_store.ts";
 
 const EPOCH_MS = Date.UTC(2026, 0);
@@ -48,12 +48,12 @@ export class MeshWorld {
     this.aheadMs.set(id, clockAheadMs);
     const wallMs = (): number => EPOCH_MS + this.nowMs + this.aheadMs.get(id)!;
     const events: string[] = [];
-    const liveAs = (life: number, outlived?: MeshCore): MeshCore =>
+    const liveAs = (generation: number, outlived?: MeshCore): MeshCore =>
       new MeshCore(
-        { id, life, peers: [...this.#nodes.keys()], ...options, outlived },
-        surroundings,
+        { id, generation, peers: [...this.#nodes.keys()], ...options, outlived },
+        environment,
       );
-    const surroundings: MeshSurroundings = {
+    const environment: MeshEnvironment = {
       nowMs: () => this.nowMs,
       wallMs,
       random: this.random,
@@ -67,14 +67,14 @@ export class MeshWorld {
       agreed: () => void (events.includes("agreed") || events.push("agreed")),
       keysChanged: (keys) => store?.keysChanged(keys),
       inherited: (isKnown) => store?.inherit(isKnown),
-      outlived: (life) => {
-        events.push(`outlived by ${life}`);
+      outlived: (generation) => {
+        events.push(`outlived by ${generation}`);
         core.stop();
-        core = liveAs(newLife(wallMs(), this.random, life), core);
+        core = liveAs(newGeneration(wallMs(), this.random, generation), core);
         store?.attach(core);
       },
     };
-    let core = liveAs(newLife(wallMs(), this.random));
+    let core = liveAs(newGeneration(wallMs(), this.random));
     let store: MeshStore | undefined;
     store = new MeshStore(core);
     const node = {

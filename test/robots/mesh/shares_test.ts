@@ -35,19 +35,19 @@ const steps = fc.array(
 describe("a counter", () => {
   test("shows all that was counted and nothing twice, in whichever order writes arrive", () => {
     fc.assert(
-      fc.property(steps, (lives) => {
+      fc.property(steps, (generations) => {
         let shares: Shares<Count> = new Map([["b.1", 100]]);
         let total = 100;
-        for (const [i, { before, between, inherits, order }] of lives.entries()) {
-          const life = `a.${i + 1}`;
+        for (const [i, { before, between, inherits, order }] of generations.entries()) {
+          const generation = `a.${i + 1}`;
           const add = (by: number): void => {
             if (by === 0) return;
             total += by;
-            shares = new Map(shares).set(life, added(shares.get(life) ?? 0, by));
+            shares = new Map(shares).set(generation, added(shares.get(generation) ?? 0, by));
           };
           add(before);
           for (let step = 0; step < inherits; step++) {
-            const writes = [...takeOver(shares, life, COUNTS, step === 1)];
+            const writes = [...takeOver(shares, generation, COUNTS, step === 1)];
             // Another node may have got any of them.
             for (let some = 0; some < 2 ** writes.length; some++) {
               const heard = writes.filter((_, at) => (some & (1 << at)) !== 0);

@@ -12,7 +12,7 @@ import { onTestFinished } from "vitest";
 import { LivingNode } from "../../../robots/node/living_node.ts";
 import type { Body, Message } from "../../../robots/node/message.ts";
 import type { NodeProgram } from "../../../robots/node/node.ts";
-import { freshFolder } from "../../support/hearsay.ts";
+import { tempDirectory } from "../../support/hearsay.ts";
 
 const SHIM = join(import.meta.dirname, "../../../bin/hearsay.mjs");
 
@@ -127,7 +127,7 @@ export function startNode(source: string, ...args: string[]): NodeProcess {
 
 /** A module in a folder of its own; returns its path. */
 export function writeModule(source: string, name = "node.ts"): string {
-  const file = join(freshFolder(), name);
+  const file = join(tempDirectory(), name);
   writeFileSync(file, source);
   return file;
 }

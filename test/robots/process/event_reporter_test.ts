@@ -29,7 +29,7 @@ test("notes this machine's time whatever a wrong clock shows", async () => {
   await reports.send();
   const events = await reader.read(1000);
   expect(events).toMatchObject([
-    { kind: "converged", robot: "r1", boot: 2, host: "here" },
+    { kind: "converged", robot: "r1", generation: 2, host: "here" },
     { kind: "faulted", count: 3, reason: "stop r1" },
   ]);
   for (const { atMs } of events) expect(atMs).toBeGreaterThanOrEqual(beforeMs);

@@ -33,7 +33,7 @@ async function fixture(...rules: Rule[]) {
       version: "v1",
       seed: "7",
       robot: R1,
-      boot: 1,
+      generation: 1,
       places: [R1, R2],
       startedAtMs: monotonicNowMs(),
       redis,
@@ -138,7 +138,7 @@ test("dies after its claim, as often as the rule says, over all lives and robots
   expect(report).toHaveBeenCalledOnce();
   void make({ robot: R2, report }).claim(won);
   await eventually(() => killed.length === 2);
-  expect(await make({ boot: 2 }).claim(won)).toBe("won");
+  expect(await make({ generation: 2 }).claim(won)).toBe("won");
   expect(killed).toEqual(["true SIGKILL", "true SIGKILL"]);
   expect(fired).toEqual([2]);
   // Another plan counts by itself.

@@ -19,16 +19,17 @@ import {
 import { talk } from "../../support/talk.ts";
 import { CONTENT } from "../../support/version_states.ts";
 
-const LIVES = 20;
+const GENERATIONS = 20;
 
 /** What is left when each life of `a` has written `keys` keys, of which the next one replaces a half. */
 function survivor(node: string, keys: number): KvMap {
   const map = new KvMap(node);
-  for (let life = 1; life <= LIVES; life++) {
-    const writer = new KvMap(`a.${life.toString(36)}`);
-    for (const key of map.keys()) writer.join(map.entry(key)!, 1000 * life);
-    for (let i = 0; i < keys; i++) writer.set(`${life + (i % 2)} ${i}`, CONTENT, 1000 * life);
-    for (const key of writer.keys()) map.join(writer.entry(key)!, 1000 * life);
+  for (let generation = 1; generation <= GENERATIONS; generation++) {
+    const writer = new KvMap(`a.${generation.toString(36)}`);
+    for (const key of map.keys()) writer.join(map.entry(key)!, 1000 * generation);
+    for (let i = 0; i < keys; i++)
+      writer.set(`${generation + (i % 2)} ${i}`, CONTENT, 1000 * generation);
+    for (const key of writer.keys()) map.join(writer.entry(key)!, 1000 * generation);
   }
   return map;
 }
@@ -41,8 +42,8 @@ function pair(keys: number): [Reconcilable, Reconcilable] {
     if (key < "11") joining.join(knowing.entry(key)!, 1e6);
   }
   joining.set("own", CONTENT, 1e6);
-  expect(knowing.forgetLives("a", LIVES)).toBe(true);
-  expect(knowing.versions.seen()).toEqual(new Map([["a.", LIVES]]));
+  expect(knowing.forgetGenerations("a", GENERATIONS)).toBe(true);
+  expect(knowing.versions.seen()).toEqual(new Map([["a.", GENERATIONS]]));
   return [new Reconcilable(knowing), new Reconcilable(joining)];
 }
 

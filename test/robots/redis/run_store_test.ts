@@ -22,7 +22,7 @@ const SLOW_MS = 2000;
 const near = (timeMs: number): unknown =>
   expect.toSatisfy((given: number) => Math.abs(given - timeMs) < SLOW_MS);
 
-const LIVING: RosterEntry = { host: "here", pid: 7, boot: 1, state: "running" };
+const LIVING: RosterEntry = { host: "here", pid: 7, generation: 1, state: "running" };
 const LOSSY: FaultPlan = { rules: [{ kind: "loss", rate: 0.5 }] };
 
 async function open(url = redisUrl): Promise<Redis> {
@@ -38,8 +38,8 @@ async function freshStore(): Promise<RunStore> {
 
 /** A Redis that has lost its memory of the run. */
 async function forget(store: RunStore): Promise<void> {
-  const { run, shares, roster, boots, faults } = store.keys;
-  await store.redis.del(run, shares, roster, boots, faults);
+  const { run, shares, roster, generations, faults } = store.keys;
+  await store.redis.del(run, shares, roster, generations, faults);
 }
 
 test("a name can be taken once, however many try", async () => {
@@ -152,21 +152,27 @@ test("lost data is noticed until everything has been restored", async () => {
 
 test("boots count up, and no two callers get the same", async () => {
   const store = await freshStore();
-  const boots = await Promise.all(Array.from({ length: 20 }, () => store.nextBoot(R1, 0)));
-  expect([...boots].sort((a, b) => a - b)).toEqual(Array.from({ length: 20 }, (_, i) => i + 1));
-  expect(await store.nextBoot(R2, 0)).toBe(1);
+  const generations = await Promise.all(
+    Array.from({ length: 20 }, () => store.nextGeneration(R1, 0)),
+  );
+  expect([...generations].sort((a, b) => a - b)).toEqual(
+    Array.from({ length: 20 }, (_, i) => i + 1),
+  );
+  expect(await store.nextGeneration(R2, 0)).toBe(1);
 });
 
-test("a boot is above what the caller knows, also after Redis lost its memory", async () => {
+test("a generation is above what the caller knows, also after Redis lost its memory", async () => {
   const store = await freshStore();
-  for (let i = 0; i < 5; i++) await store.nextBoot(R1, 0);
+  for (let i = 0; i < 5; i++) await store.nextGeneration(R1, 0);
   await forget(store);
-  expect(await store.nextBoot(R1, 5)).toBe(6);
-  expect(await store.nextBoot(R1, 6)).toBe(7);
+  expect(await store.nextGeneration(R1, 5)).toBe(6);
+  expect(await store.nextGeneration(R1, 6)).toBe(7);
   await forget(store);
-  const boots = await Promise.all(Array.from({ length: 10 }, () => store.nextBoot(R1, 7)));
-  expect(new Set(boots).size).toBe(10);
-  expect(Math.min(...boots)).toBeGreaterThan(7);
+  const generations = await Promise.all(
+    Array.from({ length: 10 }, () => store.nextGeneration(R1, 7)),
+  );
+  expect(new Set(generations).size).toBe(10);
+  expect(Math.min(...generations)).toBeGreaterThan(7);
 });
 
 test("a robot without a share joins once under its name", async () => {
@@ -229,7 +235,7 @@ test("touches no key outside the run", async () => {
   await store.deal(new Map([[R1, Buffer.from("x")]]));
   await store.setRoster(R1, LIVING);
   await store.setFaults(LOSSY);
-  await store.nextBoot(R1, 0);
+  await store.nextGeneration(R1, 0);
   const keys = await store.redis.keys("*");
   expect(keys.length).toBeGreaterThan(4);
   expect(keys.filter((key) => !key.startsWith(store.keys.prefix))).toEqual([]);

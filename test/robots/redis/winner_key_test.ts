@@ -20,8 +20,8 @@ async function open(): Promise<Redis> {
   return redis;
 }
 
-function claimOf(name: string, boot = 1): Claim {
-  return { claimant: robotId(name), boot, digest: "ab".repeat(32) };
+function claimOf(name: string, generation = 1): Claim {
+  return { claimant: robotId(name), generation, digest: "ab".repeat(32) };
 }
 
 test("of 50 robots that claim at once over 10 connections exactly one wins", async () => {
@@ -55,8 +55,8 @@ test("who comes second has lost, also when it claims again", async () => {
   const keys = runKeys(freshRun());
   const redis = await open();
   await claimWinner(redis, keys, claimOf("r1"));
-  for (const boot of [1, 1, 2]) {
-    expect(await claimWinner(redis, keys, claimOf("r2", boot))).toBe("lost");
+  for (const generation of [1, 1, 2]) {
+    expect(await claimWinner(redis, keys, claimOf("r2", generation))).toBe("lost");
   }
 });
 
@@ -64,14 +64,14 @@ test("nobody has won before the first claim", async () => {
   expect(await readWinner(await open(), runKeys(freshRun()))).toBeUndefined();
 });
 
-test.each(["junk", "null", "7", "{}", '{"claimant":"r 1","boot":1,"digest":""}'])(
+test.each(["junk", "null", "7", "{}", '{"claimant":"r 1","generation":1,"digest":""}'])(
   "what is no claim is named, as nobody can win against it: %s",
   async (junk) => {
     const keys = runKeys(freshRun());
     const redis = await open();
     await redis.set(keys.winner, junk);
     await expect(claimWinner(redis, keys, claimOf("r1"))).rejects.toThrow(
-      `${keys.winner} must hold JSON of claimant, boot and digest: got ${JSON.stringify(junk)}`,
+      `${keys.winner} must hold JSON of claimant, generation and digest: got ${JSON.stringify(junk)}`,
     );
   },
 );

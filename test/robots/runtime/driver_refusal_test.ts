@@ -21,7 +21,7 @@ test("a refused message is quarantined with its reason, and the next one is hear
   const set = new GSet();
   const robot = new Robot({
     id: a,
-    boot: 1,
+    generation: 1,
     replica: new StateReplica(set, {}),
     quietMs: 9,
     nowMs: 0,
@@ -47,7 +47,7 @@ test("a refused message is quarantined with its reason, and the next one is hear
   const peer = network.transport(b);
   const say = async (seq: number, update: Uint8Array): Promise<Uint8Array> => {
     const draft = emptyDraft<undefined, Uint8Array>();
-    const bytes = encodeMessage({ ...draft, from: b, boot: 1, seq, update }, SYNC_CODEC);
+    const bytes = encodeMessage({ ...draft, from: b, generation: 1, seq, update }, SYNC_CODEC);
     await peer.send(a, bytes);
     return bytes;
   };

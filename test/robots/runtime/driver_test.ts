@@ -77,10 +77,10 @@ interface StationOptions {
 async function station(world: World, name: string, options: StationOptions = {}): Promise<Station> {
   const id = robotId(name);
   const replica = new SecretReplica(id, WORDS);
-  replica.merge(updateOf(options.words ?? []), { from: id, boot: 0, seq: 0 });
+  replica.merge(updateOf(options.words ?? []), { from: id, generation: 0, seq: 0 });
   const { exchange = "push-pull", fanout = 1 } = options;
   const times = { quietMs: QUIET_MS, nowMs: 0 };
-  const robot = new Robot({ id, boot: 1, replica, exchange, fanout, ...times });
+  const robot = new Robot({ id, generation: 1, replica, exchange, fanout, ...times });
   robot.setPeers(new Roster((options.peers ?? []).map(robotId)));
   const transport = options.transport ?? world.network.transport(id);
   const events = new EventBuffer(id, 1, "here");
@@ -134,7 +134,7 @@ function total(events: ReturnType<EventBuffer["drain"]>, kind: EventKind) {
 function forged(update: SecretUpdate, seq = 1): Uint8Array {
   const message: Message<SecretSummary, SecretUpdate> = {
     from: robotId("r9"),
-    boot: 1,
+    generation: 1,
     seq,
     lamport: 1,
     wantsUpdate: false,
@@ -357,8 +357,8 @@ function largestAnswer(words: number, bytes: number): number {
     const id = robotId(`r${parity}`);
     const replica = new SecretReplica(id, words);
     const share = Array.from({ length: words / 2 }, (_, i) => ({ index: 2 * i + parity, value }));
-    replica.merge(share, { from: id, boot: 0, seq: 0 });
-    return new Robot({ id, boot: 1, replica, quietMs: 0, nowMs: 0 });
+    replica.merge(share, { from: id, generation: 0, seq: 0 });
+    return new Robot({ id, generation: 1, replica, quietMs: 0, nowMs: 0 });
   });
   const roster = new Roster([asking!.id, asked!.id]);
   for (const robot of [asking!, asked!]) robot.setPeers(roster);

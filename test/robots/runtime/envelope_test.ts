@@ -41,7 +41,7 @@ const updates = fc
 
 const messages: fc.Arbitrary<SecretMessage> = fc.record({
   from: fc.stringMatching(/^[A-Za-z0-9_.]{1,64}$/).map(robotId),
-  boot: uint32,
+  generation: uint32,
   seq: uint32,
   lamport: uint32,
   wantsUpdate: fc.boolean(),
@@ -73,7 +73,7 @@ function sealed(body: Uint8Array): Buffer {
 
 const sample: SecretMessage = {
   from: robotId("r1"),
-  boot: 2,
+  generation: 2,
   seq: 3,
   lamport: 4,
   wantsUpdate: true,
@@ -135,9 +135,9 @@ test("a foreign decoder reads it, and its checksum is the CRC-32 of every byte b
     fc.property(messages, (message) => {
       const bytes = encode(message);
       const envelope = Envelope.decode(bytes);
-      const { from, boot, seq, lamport, wantsUpdate, offersUpdate, checksum } = envelope;
+      const { from, generation, seq, lamport, wantsUpdate, offersUpdate, checksum } = envelope;
       const { summary, update, ...fields } = message;
-      expect({ from, boot, seq, lamport, wantsUpdate, offersUpdate }).toEqual(fields);
+      expect({ from, generation, seq, lamport, wantsUpdate, offersUpdate }).toEqual(fields);
       expect(checksum).toBe(crc32(bytes.subarray(0, -CHECKSUM_BYTES)));
       expect(bytes.readUInt32LE(bytes.length - 4)).toBe(checksum);
       expect(Boolean(envelope.summary)).toBe(summary !== undefined);
@@ -153,7 +153,7 @@ test("has the bytes that Python's zlib.crc32 and the protobuf specification give
 
 /** The body of an envelope with these fields. */
 function envelopeWith(fields: object): Uint8Array {
-  return Envelope.encode({ from: "r1", boot: 1, seq: 1, lamport: 1, ...fields }).finish();
+  return Envelope.encode({ from: "r1", generation: 1, seq: 1, lamport: 1, ...fields }).finish();
 }
 
 /** What is wrong with a body whose checksum holds. */

@@ -17,7 +17,7 @@ import {
 } from "../../../robots/secret/secret_replica.ts";
 
 const ROBOT = robotId("r1");
-const SOURCE = { from: robotId("r2"), boot: 3, seq: 4 };
+const SOURCE = { from: robotId("r2"), generation: 3, seq: 4 };
 const WORDS = 24;
 
 /** The true word at an index. */

@@ -12,32 +12,32 @@ import { MemoryDisk } from "../../../robots/storage/disk.ts";
 import { DISK_VARIABLE, FileDisk } from "../../../robots/storage/file_disk.ts";
 import type { Node } from "../../../robots/node/node.ts";
 import type { Disk } from "../../../robots/storage/disk_contract.ts";
-import { freshFolder } from "../../support/hearsay.ts";
+import { tempDirectory } from "../../support/hearsay.ts";
 import { INIT, readyNode, startNode } from "../node/fixture.ts";
 
 /** A disk and how the next life finds it. */
-type Lives = () => () => Disk;
+type Generations = () => () => Disk;
 
-const inMemory: Lives = () => {
+const inMemory: Generations = () => {
   const disk = new MemoryDisk();
   return () => disk;
 };
-const inFiles: Lives = () => {
-  const folder = join(freshFolder(), "n1", "disk");
-  return () => new FileDisk(folder);
+const inFiles: Generations = () => {
+  const directory = join(tempDirectory(), "n1", "disk");
+  return () => new FileDisk(directory);
 };
 
 describe.each([
   ["memory", inMemory],
   ["files", inFiles],
-])("a disk in %s", (_, lives) => {
+])("a disk in %s", (_, generations) => {
   it("has nothing that nobody has written", () => {
-    const disk = lives()();
+    const disk = generations()();
     expect([[...disk.records("a")], [...disk.texts("a")]]).toEqual([[], []]);
   });
 
   it("keeps records in order, over lives, and after a new beginning", () => {
-    const live = lives();
+    const live = generations();
     const first = live();
     first.append("log", "1", "é\n\0", "");
     first.append("log");
@@ -62,7 +62,7 @@ describe.each([
   });
 
   it.each(["", "..", "a/b", "A", ".a", "a.new", "a\n", "a".repeat(65)])("refuses %j", (name) => {
-    const disk = lives()();
+    const disk = generations()();
     const message = "cannot use the disk because a name must be 1 to 64 of a-z, 0-9, _ and -";
     expect(() => [...disk.records(name)]).toThrow(message);
     expect(() => [...disk.texts(name)]).toThrow(message);
@@ -73,19 +73,19 @@ describe.each([
 
 describe("a disk in files", () => {
   it("makes its folder when it is needed, for nobody else", () => {
-    const folder = join(freshFolder(), "disk");
-    const disk = new FileDisk(folder);
+    const directory = join(tempDirectory(), "disk");
+    const disk = new FileDisk(directory);
     expect([...disk.texts("a")]).toEqual([]);
-    expect(() => statSync(folder)).toThrow("ENOENT");
+    expect(() => statSync(directory)).toThrow("ENOENT");
     disk.append("a", "1");
-    expect(statSync(folder).mode & 0o777).toBe(0o700);
-    expect(readdirSync(folder)).toEqual(["a"]);
+    expect(statSync(directory).mode & 0o777).toBe(0o700);
+    expect(readdirSync(directory)).toEqual(["a"]);
   });
 
   it("says so when it cannot read", () => {
-    const folder = freshFolder();
-    mkdirSync(join(folder, "a"));
-    expect(() => [...new FileDisk(folder).records("a")]).toThrow("EISDIR");
+    const directory = tempDirectory();
+    mkdirSync(join(directory, "a"));
+    expect(() => [...new FileDisk(directory).records("a")]).toThrow("EISDIR");
   });
 });
 
@@ -94,38 +94,38 @@ function note(node: Node): void {
 }
 
 /** Answers with the number of its life. */
-const LIVES = `export default (node) => {
+const GENERATIONS = `export default (node) => {
   node.disk.append("lives", "one more");
   node.on("ask", () => ({ type: "told", life: [...node.disk.texts("lives")].length }));
 };`;
 
 describe("node.disk", () => {
   it("ends with the node when it is given none", () => {
-    for (let life = 0; life < 2; life++) {
+    for (let generation = 0; generation < 2; generation++) {
       expect([...readyNode(note).node.disk.texts("lives")]).toEqual(["n1"]);
     }
   });
 
   it("is the folder that the environment names, on stdin and stdout", async () => {
-    const folder = join(freshFolder(), "disk");
-    vi.stubEnv(DISK_VARIABLE, folder);
-    for (let life = 1; life <= 2; life++) {
-      const node = startNode(LIVES);
+    const directory = join(tempDirectory(), "disk");
+    vi.stubEnv(DISK_VARIABLE, directory);
+    for (let generation = 1; generation <= 2; generation++) {
+      const node = startNode(GENERATIONS);
       node.tell(INIT);
       node.tell({ type: "ask", msg_id: 2 });
       node.child.stdin.end();
       expect(await node.closed).toBe(0);
-      expect(node.bodies()[1]).toMatchObject({ type: "told", life });
+      expect(node.bodies()[1]).toMatchObject({ type: "told", generation });
     }
     vi.unstubAllEnvs();
-    expect([...new FileDisk(folder).texts("lives")]).toEqual(["one more", "one more"]);
+    expect([...new FileDisk(directory).texts("lives")]).toEqual(["one more", "one more"]);
   });
 
   it("ends the node with one line when it cannot be written", async () => {
-    const file = join(freshFolder(), "file");
+    const file = join(tempDirectory(), "file");
     writeFileSync(file, "");
     vi.stubEnv(DISK_VARIABLE, join(file, "disk"));
-    const node = startNode(LIVES);
+    const node = startNode(GENERATIONS);
     vi.unstubAllEnvs();
     node.tell(INIT);
     expect(await node.closed).toBe(1);

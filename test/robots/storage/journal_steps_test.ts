@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { afterEach, describe, expect, it, vi } from "vitest";
 
 import { type Journal, openJournal } from "../../../robots/storage/journal.ts";
-import { freshFolder } from "../../support/hearsay.ts";
+import { tempDirectory } from "../../support/hearsay.ts";
 
 /** Does a step of the disk, or a share of it where that is possible. */
 type Act = (share: number) => Promise<unknown>;
@@ -71,9 +71,9 @@ function add(journal: Journal, number: number): void {
 }
 
 /** What a copy of the folder holds: this process may still have the folder itself. */
-async function numbersIn(folder: string): Promise<number[]> {
-  const copy = join(freshFolder(), "copy");
-  cpSync(folder, copy, { recursive: true, filter: (path) => !path.endsWith(".lock") });
+async function numbersIn(directory: string): Promise<number[]> {
+  const copy = join(tempDirectory(), "copy");
+  cpSync(directory, copy, { recursive: true, filter: (path) => !path.endsWith(".lock") });
   const journal = await openJournal(copy);
   const numbers = Array.from(journal.records, (record) => Number(Buffer.from(record).toString()));
   await journal.close();
@@ -81,8 +81,8 @@ async function numbersIn(folder: string): Promise<number[]> {
 }
 
 /** Appends numbers, with a snapshot in between; tells which are on the disk. */
-async function work(folder: string, flushed: (last: number) => void): Promise<void> {
-  const journal = await openJournal(folder);
+async function work(directory: string, flushed: (last: number) => void): Promise<void> {
+  const journal = await openJournal(directory);
   const append = async (number: number): Promise<void> => {
     add(journal, number);
     await journal.flush();
@@ -100,7 +100,7 @@ async function work(folder: string, flushed: (last: number) => void): Promise<vo
 /** Works until the disk stops for ever, after so many steps and in the middle of the next one. */
 async function workFor(
   steps: number,
-  folder: string,
+  directory: string,
 ): Promise<{ flushed: number; isDone: boolean }> {
   const { promise: stopped, resolve: stop } = Promise.withResolvers<void>();
   const underWay: Promise<unknown>[] = [];
@@ -113,7 +113,7 @@ async function workFor(
     if (left === -1) void Promise.all(underWay).then(() => stop());
     return new Promise(() => {});
   };
-  const working = power.run(limited, () => work(folder, (last) => (flushed = last)));
+  const working = power.run(limited, () => work(directory, (last) => (flushed = last)));
   await Promise.race([working, stopped]);
   return { flushed, isDone: left >= 0 };
 }
@@ -130,10 +130,10 @@ it.each([
   ["the power fails", forgetUnsynced],
 ])("a journal holds what was flushed when %s, at every step", async (_, forget) => {
   for (let steps = 0, isDone = false; !isDone; steps++) {
-    const folder = freshFolder();
-    const worked = await workFor(steps, folder);
+    const directory = tempDirectory();
+    const worked = await workFor(steps, directory);
     await forget();
-    const numbers = await numbersIn(folder);
+    const numbers = await numbersIn(directory);
     expect(numbers).toEqual(numbers.map((__, i) => numbers[0]! + i));
     expect([undefined, 1, 2]).toContain(numbers[0]);
     expect(numbers.at(-1) ?? 0).toBeGreaterThanOrEqual(worked.flushed);
@@ -146,8 +146,8 @@ describe("a disk that fails", () => {
     ["is full", 0, 0.5],
     ["cannot flush", 1, 1],
   ])("once, as it %s, is heard of for ever", async (_, good, share) => {
-    const folder = freshFolder();
-    const journal = await openJournal(folder);
+    const directory = tempDirectory();
+    const journal = await openJournal(directory);
     add(journal, 1);
     await journal.flush();
     failAfter(good, share);
@@ -155,21 +155,21 @@ describe("a disk that fails", () => {
     await expect(journal.flush()).rejects.toThrow("the disk fails");
     add(journal, 3);
     await expect(journal.flush()).rejects.toThrow("the disk fails");
-    expect((await numbersIn(folder)).slice(0, 1)).toEqual([1]);
+    expect((await numbersIn(directory)).slice(0, 1)).toEqual([1]);
     await expect(journal.close()).rejects.toThrow("the disk fails");
   });
 
   it("during a snapshot leaves the journal as it was", async () => {
-    const folder = freshFolder();
-    const journal = await openJournal(folder);
+    const directory = tempDirectory();
+    const journal = await openJournal(directory);
     add(journal, 1);
     await journal.flush();
     failAfter(1, 0);
     await expect(journal.snapshot([Buffer.from("0")])).rejects.toThrow("the disk fails");
-    expect(readdirSync(folder)).toEqual([".lock", "journal"]);
+    expect(readdirSync(directory)).toEqual([".lock", "journal"]);
     add(journal, 2);
     await journal.close();
-    expect(await numbersIn(folder)).toEqual([1, 2]);
+    expect(await numbersIn(directory)).toEqual([1, 2]);
   });
 });
 

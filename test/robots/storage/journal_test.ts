@@ -10,7 +10,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 
 import { type Journal, openJournal } from "../../../robots/storage/journal.ts";
 import { eventually } from "../../support/eventually.ts";
-import { freshFolder } from "../../support/hearsay.ts";
+import { tempDirectory } from "../../support/hearsay.ts";
 import { runs } from "../../support/runs.ts";
 import { FILE_JOURNALS, JOURNALS } from "./journals.ts";
 
@@ -29,13 +29,13 @@ function add(journal: Journal, ...texts: readonly string[]): void {
 }
 
 /** What the next life reads. It goes on, and the one after it reads that, too. */
-async function nextLives(open: Open, folder: string): Promise<string[]> {
-  const next = await open(folder);
+async function nextGenerations(open: Open, directory: string): Promise<string[]> {
+  const next = await open(directory);
   const texts = textsOf(next);
   add(next, "and on");
   await next.flush();
   await next.close();
-  const last = await open(folder);
+  const last = await open(directory);
   expect(textsOf(last)).toEqual([...texts, "and on"]);
   await last.close();
   return texts;
@@ -43,19 +43,19 @@ async function nextLives(open: Open, folder: string): Promise<string[]> {
 
 describe.each(Object.entries(JOURNALS))("a journal: %s", (_kind, open) => {
   it("gives the next life all that was flushed, in order, whatever its size", async () => {
-    const folder = join(freshFolder(), "of", "its own");
-    const journal = await open(folder);
+    const directory = join(tempDirectory(), "of", "its own");
+    const journal = await open(directory);
     expect(textsOf(journal)).toEqual([]);
     const texts = ["", "é\n\0", "x".repeat(3_000_000), ...Array.from({ length: 300 }, String)];
     add(journal, ...texts);
     await journal.flush();
     await journal.close();
-    expect(await nextLives(open, folder)).toEqual(texts);
+    expect(await nextGenerations(open, directory)).toEqual(texts);
   });
 
   it("replaces all by a snapshot, and what is appended meanwhile comes after it", async () => {
-    const folder = freshFolder();
-    const journal = await open(folder);
+    const directory = tempDirectory();
+    const journal = await open(directory);
     add(journal, "1", "2");
     const replaced = journal.snapshot([Buffer.from("1 and 2")]);
     const meanwhile = Array.from({ length: 50 }, (_, i) => `meanwhile ${i}`);
@@ -67,25 +67,25 @@ describe.each(Object.entries(JOURNALS))("a journal: %s", (_kind, open) => {
     add(journal, "later");
     await journal.flush();
     await journal.close();
-    expect(await nextLives(open, folder)).toEqual(["1 and 2", ...meanwhile, "later"]);
+    expect(await nextGenerations(open, directory)).toEqual(["1 and 2", ...meanwhile, "later"]);
   });
 });
 
 it("a buffered journal loses what was not flushed", async () => {
   const open = JOURNALS["buffered memory"]!;
-  const folder = freshFolder();
-  const journal = await open(folder);
+  const directory = tempDirectory();
+  const journal = await open(directory);
   add(journal, "1");
   await journal.flush();
   add(journal, "2");
-  expect(await nextLives(open, folder)).toEqual(["1"]);
+  expect(await nextGenerations(open, directory)).toEqual(["1"]);
 });
 
 /** The bytes of a journal after each of three flushes, and what it then held. */
 async function threeFlushes(): Promise<{ bytes: Buffer; ends: number[] }> {
-  const folder = freshFolder();
-  const journal = await openJournal(folder);
-  const path = join(folder, "journal");
+  const directory = tempDirectory();
+  const journal = await openJournal(directory);
+  const path = join(directory, "journal");
   const ends = [statSync(path).size - TRAILER_BYTES];
   for (const texts of [["a"], ["bc"], ["", "d"]]) {
     add(journal, ...texts);
@@ -99,11 +99,11 @@ async function threeFlushes(): Promise<{ bytes: Buffer; ends: number[] }> {
 const HELD = [[], ["a"], ["a", "bc"], ["a", "bc", "", "d"]];
 
 /** A folder whose journal has these bytes. */
-function folderOf(bytes: Uint8Array): string {
-  const folder = join(freshFolder(), "journal");
-  mkdirSync(folder);
-  writeFileSync(join(folder, "journal"), bytes);
-  return folder;
+function directoryOf(bytes: Uint8Array): string {
+  const directory = join(tempDirectory(), "journal");
+  mkdirSync(directory);
+  writeFileSync(join(directory, "journal"), bytes);
+  return directory;
 }
 
 describe.each(Object.entries(FILE_JOURNALS))("a journal as a file: %s", (kind, open) => {
@@ -111,28 +111,30 @@ describe.each(Object.entries(FILE_JOURNALS))("a journal as a file: %s", (kind, o
     const { bytes, ends } = await threeFlushes();
     for (let length = ends[0]!; length <= bytes.length; length++) {
       const whole = ends.findLastIndex((end) => end <= length);
-      expect(await nextLives(open, folderOf(bytes.subarray(0, length)))).toEqual(HELD[whole]);
+      expect(await nextGenerations(open, directoryOf(bytes.subarray(0, length)))).toEqual(
+        HELD[whole],
+      );
     }
   });
 
   it("does not take for damage a torn record that holds a journal", async () => {
-    const folder = freshFolder();
-    const journal = await openJournal(folder);
+    const directory = tempDirectory();
+    const journal = await openJournal(directory);
     journal.append((await threeFlushes()).bytes);
     await journal.close();
-    const torn = readFileSync(join(folder, "journal")).subarray(0, -TRAILER_BYTES - 1);
-    expect(await nextLives(open, folderOf(torn))).toEqual([]);
+    const torn = readFileSync(join(directory, "journal")).subarray(0, -TRAILER_BYTES - 1);
+    expect(await nextGenerations(open, directoryOf(torn))).toEqual([]);
   });
 
   it("has all that its process said was there, after each kill -9", async () => {
-    const folder = freshFolder();
-    for (let life = 0; life < runs(5, 200); life++) {
-      const { child, said } = startWriter(kind, folder);
-      const enough = 1 + ((7 * life) % 40);
+    const directory = tempDirectory();
+    for (let generation = 0; generation < runs(5, 200); generation++) {
+      const { child, said } = startWriter(kind, directory);
+      const enough = 1 + ((7 * generation) % 40);
       await eventually(() => said().length > enough);
       child.kill("SIGKILL");
       await once(child, "close");
-      const journal = await open(folder);
+      const journal = await open(directory);
       const numbers = textsOf(journal).map(Number);
       await journal.close();
       expect(numbers).toEqual(numbers.map((_, i) => numbers[0]! + i));
@@ -143,7 +145,7 @@ describe.each(Object.entries(FILE_JOURNALS))("a journal as a file: %s", (kind, o
   it.each(["close", "snapshot", "reopen"])(
     "loses no record silently if a bit flips after %s",
     async (step) => {
-      const source = freshFolder();
+      const source = tempDirectory();
       let journal = await open(source);
       for (const text of ["a", "bc"]) {
         add(journal, text);
@@ -157,14 +159,14 @@ describe.each(Object.entries(FILE_JOURNALS))("a journal as a file: %s", (kind, o
       for (let bit = 0; bit < 8 * bytes.length; bit += 7) {
         const damaged = Buffer.from(bytes);
         damaged[bit >> 3]! ^= 1 << (bit & 7);
-        const folder = folderOf(damaged);
+        const directory = directoryOf(damaged);
         if (bit >= 8 * (bytes.length - TRAILER_BYTES))
-          expect(await nextLives(open, folder)).toEqual(["a", "bc"]);
+          expect(await nextGenerations(open, directory)).toEqual(["a", "bc"]);
         else {
-          await expect(nextLives(open, folder)).rejects.toThrow(
+          await expect(nextGenerations(open, directory)).rejects.toThrow(
             /it (is damaged|must be a journal)/,
           );
-          expect(readFileSync(join(folder, "journal"))).toEqual(damaged);
+          expect(readFileSync(join(directory, "journal"))).toEqual(damaged);
         }
       }
     },
@@ -174,42 +176,42 @@ describe.each(Object.entries(FILE_JOURNALS))("a journal as a file: %s", (kind, o
     const { bytes, ends } = await threeFlushes();
     for (let at = ends[2]!; at < ends[3]!; at++) {
       const torn = Buffer.from(bytes.subarray(0, ends[3])).fill(0, at);
-      expect(await nextLives(open, folderOf(torn))).toEqual(HELD[2]);
+      expect(await nextGenerations(open, directoryOf(torn))).toEqual(HELD[2]);
     }
   });
 
   it.each(["", "hearsay", "a text that somebody needs"])("is not %j", async (text) => {
-    const folder = folderOf(Buffer.from(text));
-    await expect(nextLives(open, folder)).rejects.toThrow("it must be a journal");
-    expect(readFileSync(join(folder, "journal"), "utf8")).toBe(text);
+    const directory = directoryOf(Buffer.from(text));
+    await expect(nextGenerations(open, directory)).rejects.toThrow("it must be a journal");
+    expect(readFileSync(join(directory, "journal"), "utf8")).toBe(text);
   });
 });
 
 describe("openJournal()", () => {
   it("keeps others out", async () => {
-    const folder = join(freshFolder(), "a");
-    const journal = await openJournal(folder);
-    expect(statSync(folder).mode & 0o777).toBe(0o700);
-    expect(statSync(join(folder, "journal")).mode & 0o777).toBe(0o600);
-    await expect(openJournal(folder)).rejects.toThrow(`cannot use ${folder} because`);
+    const directory = join(tempDirectory(), "a");
+    const journal = await openJournal(directory);
+    expect(statSync(directory).mode & 0o777).toBe(0o700);
+    expect(statSync(join(directory, "journal")).mode & 0o777).toBe(0o600);
+    await expect(openJournal(directory)).rejects.toThrow(`cannot use ${directory} because`);
     await journal.close();
-    const file = join(folder, "journal");
+    const file = join(directory, "journal");
     await expect(openJournal(file)).rejects.toThrow("it must be a folder to write to");
   });
 
   it("waits for no process that was killed", async () => {
-    const folder = freshFolder();
-    const { child, said } = startWriter("file", folder);
+    const directory = tempDirectory();
+    const { child, said } = startWriter("file", directory);
     await eventually(() => said().length > 0);
-    await expect(openJournal(folder)).rejects.toThrow(`cannot use ${folder} because`);
+    await expect(openJournal(directory)).rejects.toThrow(`cannot use ${directory} because`);
     child.kill("SIGKILL");
     await once(child, "close");
-    await (await openJournal(folder)).close();
+    await (await openJournal(directory)).close();
   });
 
   it("gives a journal that makes one snapshot at a time and takes nothing once closed", async () => {
-    const folder = freshFolder();
-    const journal = await openJournal(folder);
+    const directory = tempDirectory();
+    const journal = await openJournal(directory);
     const first = journal.snapshot([Buffer.from("first")]);
     add(journal, "next");
     await journal.snapshot([Buffer.from("ignored")]);
@@ -218,13 +220,16 @@ describe("openJournal()", () => {
     add(journal, "late");
     await expect(journal.flush()).rejects.toThrow("it is closed");
     await expect(journal.snapshot([Buffer.from("late")])).rejects.toThrow("it is closed");
-    expect(await nextLives(openJournal, folder)).toEqual(["first", "next"]);
+    expect(await nextGenerations(openJournal, directory)).toEqual(["first", "next"]);
   });
 });
 
 /** A process that counts in a journal. */
-function startWriter(kind: string, folder: string): { child: ChildProcess; said: () => number[] } {
-  const child = spawn(process.execPath, [WRITER, kind, folder], {
+function startWriter(
+  kind: string,
+  directory: string,
+): { child: ChildProcess; said: () => number[] } {
+  const child = spawn(process.execPath, [WRITER, kind, directory], {
     stdio: ["ignore", "pipe", "inherit"],
   });
   onTestFinished(() => void child.kill("SIGKILL"));

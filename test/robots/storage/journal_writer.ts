@@ -12,8 +12,8 @@ const COMPANY = 3;
 /** Flushes between two snapshots. */
 const SNAPSHOT_EVERY = 7;
 
-const [kind = "", folder = ""] = process.argv.slice(2);
-const journal = await FILE_JOURNALS[kind]!(folder);
+const [kind = "", directory = ""] = process.argv.slice(2);
+const journal = await FILE_JOURNALS[kind]!(directory);
 let last = 0;
 for (const record of journal.records) last = Number(Buffer.from(record).toString());
 

@@ -8,13 +8,13 @@ import { DiskJournal } from "../../../robots/storage/disk_journal.ts";
 import { FileDisk } from "../../../robots/storage/file_disk.ts";
 import { type Journal, openJournal } from "../../../robots/storage/journal.ts";
 
-type Open = (folder: string) => Promise<Journal>;
+type Open = (directory: string) => Promise<Journal>;
 
 /** They keep their records in the file `journal` of the folder. */
 export const FILE_JOURNALS: Readonly<Record<string, Open>> = {
   file: openJournal,
-  disk: async (folder) => {
-    const disk = new FileDisk(folder);
+  disk: async (directory) => {
+    const disk = new FileDisk(directory);
     const journal = new DiskJournal(disk, "journal");
     return Object.assign(journal, { close: async () => disk.close() });
   },
@@ -22,14 +22,14 @@ export const FILE_JOURNALS: Readonly<Record<string, Open>> = {
 
 const memories = new Map<string, MemoryDisk>();
 
-function memoryOf(folder: string): MemoryDisk {
-  const disk = memories.get(folder) ?? new MemoryDisk();
-  memories.set(folder, disk);
+function memoryOf(directory: string): MemoryDisk {
+  const disk = memories.get(directory) ?? new MemoryDisk();
+  memories.set(directory, disk);
   return disk;
 }
 
 export const JOURNALS: Readonly<Record<string, Open>> = {
   ...FILE_JOURNALS,
-  memory: async (folder) => new DiskJournal(memoryOf(folder), "journal"),
-  "buffered memory": async (folder) => new DiskJournal(memoryOf(folder), "journal", true),
+  memory: async (directory) => new DiskJournal(memoryOf(directory), "journal"),
+  "buffered memory": async (directory) => new DiskJournal(memoryOf(directory), "journal", true),
 };

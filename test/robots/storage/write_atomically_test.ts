@@ -7,18 +7,18 @@ import { mkdir, readdir, readFile, stat, utimes, writeFile } from "node:fs/promi
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { writeAtomically } from "../../../robots/storage/write_atomically.ts";
-import { freshFolder } from "../../support/hearsay.ts";
+import { tempDirectory } from "../../support/hearsay.ts";
 
 test("writes every byte, makes missing folders and leaves nothing else", async () => {
-  const folder = join(freshFolder(), "a", "b");
+  const directory = join(tempDirectory(), "a", "b");
   const bytes = Uint8Array.from({ length: 256 }, (_, i) => i);
-  await writeAtomically(join(folder, "secret.txt"), bytes, "r1");
-  expect(Uint8Array.from(await readFile(join(folder, "secret.txt")))).toEqual(bytes);
-  expect(await readdir(folder)).toEqual(["secret.txt"]);
+  await writeAtomically(join(directory, "secret.txt"), bytes, "r1");
+  expect(Uint8Array.from(await readFile(join(directory, "secret.txt")))).toEqual(bytes);
+  expect(await readdir(directory)).toEqual(["secret.txt"]);
 });
 
 test("whoever looks finds one whole file, never a part of one", async () => {
-  const path = join(freshFolder(), "secret.txt");
+  const path = join(tempDirectory(), "secret.txt");
   const versions = ["a", "b"].map((letter) => Buffer.alloc(4 * 1024 * 1024, letter));
   await writeAtomically(path, versions[0]!, "r1");
   const written = new AbortController();
@@ -36,7 +36,7 @@ test("whoever looks finds one whole file, never a part of one", async () => {
 });
 
 test("leaves a file alone that has the same bytes already", async () => {
-  const path = join(freshFolder(), "secret.txt");
+  const path = join(tempDirectory(), "secret.txt");
   await writeFile(path, "secret");
   const longAgo = new Date(2001, 1, 1);
   await utimes(path, longAgo, longAgo);
@@ -46,34 +46,36 @@ test("leaves a file alone that has the same bytes already", async () => {
 });
 
 test("replaces a file that has other bytes", async () => {
-  const path = join(freshFolder(), "secret.txt");
+  const path = join(tempDirectory(), "secret.txt");
   await writeFile(path, "secret and more");
   await writeAtomically(path, Buffer.from("secret"), "r1");
   expect(await readFile(path, "utf8")).toBe("secret");
 });
 
 test("a writer that dies halfway leaves half a temporary file, and the next one a whole one", async () => {
-  const folder = freshFolder();
-  const path = join(folder, "secret.txt");
+  const directory = tempDirectory();
+  const path = join(directory, "secret.txt");
   const death = new Error("death");
   const dying = writeAtomically(path, Buffer.from("secret!"), "r1", undefined, async () => {
-    const [half, ...others] = await readdir(folder);
+    const [half, ...others] = await readdir(directory);
     expect(others).toEqual([]);
-    expect(await readFile(join(folder, half!), "utf8")).toBe("sec");
+    expect(await readFile(join(directory, half!), "utf8")).toBe("sec");
     throw death;
   });
   await expect(dying).rejects.toBe(death);
-  expect(await readdir(folder)).toEqual([expect.stringMatching(/^\.secret\.txt\.r1\.\d+\.tmp$/)]);
+  expect(await readdir(directory)).toEqual([
+    expect.stringMatching(/^\.secret\.txt\.r1\.\d+\.tmp$/),
+  ]);
   let asked = 0;
   const halfway = async (): Promise<void> => void (asked += 1);
   expect(await writeAtomically(path, Buffer.from("secret!"), "r1", undefined, halfway)).toBe(true);
   expect(asked).toBe(1);
-  expect(await readdir(folder)).toEqual(["secret.txt"]);
+  expect(await readdir(directory)).toEqual(["secret.txt"]);
   expect(await readFile(path, "utf8")).toBe("secret!");
 });
 
 test("removes what its own earlier life left half-written, and no foreign file", async () => {
-  const folder = freshFolder();
+  const directory = tempDirectory();
   const foreign = [
     ".secret.txt.r2.17.tmp",
     ".other.txt.r1.17.tmp",
@@ -81,28 +83,28 @@ test("removes what its own earlier life left half-written, and no foreign file",
     ".secret.txt",
   ];
   for (const name of [...foreign, ".secret.txt.r1.17.tmp"]) {
-    await writeFile(join(folder, name), "half");
+    await writeFile(join(directory, name), "half");
   }
-  await writeAtomically(join(folder, "secret.txt"), Buffer.from("secret"), "r1");
-  expect((await readdir(folder)).sort()).toEqual([...foreign, "secret.txt"].sort());
+  await writeAtomically(join(directory, "secret.txt"), Buffer.from("secret"), "r1");
+  expect((await readdir(directory)).sort()).toEqual([...foreign, "secret.txt"].sort());
 });
 
 test("leaves alone what a writer with a longer name is writing", async () => {
-  const folder = freshFolder();
-  await writeFile(join(folder, ".secret.txt.r1.b.17.tmp"), "half");
-  await writeAtomically(join(folder, "secret.txt"), Buffer.from("secret"), "r1");
-  expect(await readdir(folder)).toContain(".secret.txt.r1.b.17.tmp");
+  const directory = tempDirectory();
+  await writeFile(join(directory, ".secret.txt.r1.b.17.tmp"), "half");
+  await writeAtomically(join(directory, "secret.txt"), Buffer.from("secret"), "r1");
+  expect(await readdir(directory)).toContain(".secret.txt.r1.b.17.tmp");
 });
 
 test("fails with the file system's own error where it cannot write", async () => {
-  const folder = freshFolder();
-  await writeFile(join(folder, "file"), "");
-  await mkdir(join(folder, "secret.txt"));
+  const directory = tempDirectory();
+  await writeFile(join(directory, "file"), "");
+  await mkdir(join(directory, "secret.txt"));
   const bytes = Buffer.from("secret");
-  await expect(writeAtomically(join(folder, "file", "x"), bytes, "r1")).rejects.toMatchObject({
+  await expect(writeAtomically(join(directory, "file", "x"), bytes, "r1")).rejects.toMatchObject({
     code: "EEXIST",
   });
-  await expect(writeAtomically(join(folder, "secret.txt"), bytes, "r1")).rejects.toMatchObject({
+  await expect(writeAtomically(join(directory, "secret.txt"), bytes, "r1")).rejects.toMatchObject({
     code: expect.stringMatching(/^(EISDIR|ENOTEMPTY|EEXIST)$/) as string,
   });
 });

@@ -42,14 +42,14 @@ export const RUN_MUTANTS: readonly Mutant[] = [
     },
     {
       name: "claim-is-not-resumed",
-      find: 'return held.boot === claim.boot ? "won" : "resumed";',
-      replace: 'return held.boot === claim.boot ? "won" : "lost";',
+      find: 'return held.generation === claim.generation ? "won" : "resumed";',
+      replace: 'return held.generation === claim.generation ? "won" : "lost";',
       why: "a winner that died before it wrote does not know itself again: nobody writes",
     },
     {
       name: "claim-reply-lost-is-defeat",
-      find: 'return held.boot === claim.boot ? "won" : "resumed";',
-      replace: 'return held.boot === claim.boot ? "lost" : "resumed";',
+      find: 'return held.generation === claim.generation ? "won" : "resumed";',
+      replace: 'return held.generation === claim.generation ? "lost" : "resumed";',
       why: "a winner whose reply got lost believes the refusal of its second try: nobody writes",
     },
     {
@@ -109,21 +109,22 @@ export const RUN_MUTANTS: readonly Mutant[] = [
   ),
   ...inFile("coordinator/simulator/world/secret/population.ts", [
     {
-      name: "boot-always-one",
-      find: "const boot = (this.boots[index]! += 1);",
-      replace: "const boot = (this.boots[index] = 1);",
+      name: "generation-always-one",
+      find: "const generation = (this.boots[index]! += 1);",
+      replace: "const generation = (this.boots[index] = 1);",
       why: "lives are not counted: message ids repeat",
     },
     {
       name: "share-not-kept",
       find: "if (share === undefined) return;",
-      replace: "if (share === undefined || boot > 1) return;",
+      replace: "if (share === undefined || generation > 1) return;",
       why: "a robot's share is lost when it dies",
     },
     {
       name: "share-of-neighbour",
       find: "    const share = this.#shares[index];\n    if",
-      replace: "    const share = this.#shares[(index + (boot > 1 ? 1 : 0)) % this.size];\n    if",
+      replace:
+        "    const share = this.#shares[(index + (generation > 1 ? 1 : 0)) % this.size];\n    if",
       why: "off by one: a new life begins with another robot's share",
     },
     {

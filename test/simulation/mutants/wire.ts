@@ -68,9 +68,9 @@ export const WIRE_MUTANTS: readonly Mutant[] = [
       },
       {
         name: "envelope-offer-is-wish",
-        find: "    from,\n    boot,\n    seq,\n    lamport,\n    wantsUpdate,\n    offersUpdate,\n    summary,\n    update,\n  };",
+        find: "    from,\n    generation,\n    seq,\n    lamport,\n    wantsUpdate,\n    offersUpdate,\n    summary,\n    update,\n  };",
         replace:
-          "    from,\n    boot,\n    seq,\n    lamport,\n    wantsUpdate: wantsUpdate || offersUpdate,\n    offersUpdate,\n    summary,\n    update,\n  };",
+          "    from,\n    generation,\n    seq,\n    lamport,\n    wantsUpdate: wantsUpdate || offersUpdate,\n    offersUpdate,\n    summary,\n    update,\n  };",
         why: "a wish is read where there is only an offer",
       },
       {

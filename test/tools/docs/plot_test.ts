@@ -12,7 +12,7 @@ const PANEL: Panel = {
   y: { label: "rounds", min: 0, max: 20, ticks: [0, 10, 20] },
   series: [
     {
-      colour: 1,
+      color: 1,
       style: "line",
       points: [
         [10, 0],
@@ -20,14 +20,14 @@ const PANEL: Panel = {
         [1000, 20],
       ],
     },
-    { colour: 2, style: "dots", points: [[100, 20]] },
-    { colour: 0, style: "rings", points: [[10, 10]] },
+    { color: 2, style: "dots", points: [[100, 20]] },
+    { color: 0, style: "rings", points: [[10, 10]] },
   ],
 };
 
 const CHART: Chart = {
   title: 'what "it" shows',
-  colours: ["one", "two"],
+  colors: ["one", "two"],
   styles: [
     ["dashed", "guessed"],
     ["dots", "measured"],

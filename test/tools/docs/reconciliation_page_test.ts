@@ -77,8 +77,8 @@ describe("the page", () => {
   test("draws every strategy and the floor", () => {
     const chart = reconciliationChart(findings);
     expect(chart).toContain("two replicas of 2,000 entries");
-    for (let colour = 1; colour <= STRATEGY_NAMES.length; colour++) {
-      expect(chart).toMatch(new RegExp(`<path class="(line|dashed) s${colour}"`));
+    for (let color = 1; color <= STRATEGY_NAMES.length; color++) {
+      expect(chart).toMatch(new RegExp(`<path class="(line|dashed) s${color}"`));
     }
     expect(chart).toMatch(/class="rings s0"/);
   });

@@ -21,17 +21,17 @@ export default (node: Node): void => {
     const fresh = messages.filter((message) => !known.has(message));
     if (fresh.length === 0) return;
     for (const message of fresh) known.add(message);
-    for (const [neighbour, waiting] of owed) {
-      if (neighbour === from) continue;
+    for (const [neighbor, waiting] of owed) {
+      if (neighbor === from) continue;
       for (const message of fresh) waiting.add(message);
-      tell(neighbour, fresh);
+      tell(neighbor, fresh);
     }
   };
 
   node.on<{ topology: Record<string, string[]> }>("topology", ({ body }) => {
     // Every client sends it; what is owed stays owed.
-    for (const neighbour of body.topology[node.id] ?? node.peers)
-      if (!owed.has(neighbour)) owed.set(neighbour, new Set(known));
+    for (const neighbor of body.topology[node.id] ?? node.peers)
+      if (!owed.has(neighbor)) owed.set(neighbor, new Set(known));
     return { type: "topology_ok" };
   });
   node.on<{ message: unknown }>("broadcast", ({ src, body }) => {
@@ -48,6 +48,6 @@ export default (node: Node): void => {
     for (const message of body.messages) owed.get(src)?.delete(message);
   });
   node.every(RETRY_MS, () => {
-    for (const [neighbour, waiting] of owed) if (waiting.size > 0) tell(neighbour, [...waiting]);
+    for (const [neighbor, waiting] of owed) if (waiting.size > 0) tell(neighbor, [...waiting]);
   });
 };

@@ -11,11 +11,11 @@ const KEY = "counter";
 export default (node: Node): void => {
   const store = node.kv("seq-kv");
   // Also unlike those of this node's earlier lives.
-  const life = `${node.id}-${node.random()}`;
+  const generation = `${node.id}-${node.random()}`;
   let writes = 0;
 
   const read = async (): Promise<number> => {
-    await store.write(`fresh-${node.id}`, `${life}-${writes++}`);
+    await store.write(`fresh-${node.id}`, `${generation}-${writes++}`);
     return Number(await store.read(KEY, 0));
   };
   node.on<{ delta: number }>("add", async ({ body: { delta } }) => {

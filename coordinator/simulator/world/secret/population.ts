@@ -34,7 +34,7 @@ export class SecretPopulation implements Population<SecretSummary, SecretUpdate,
   readonly roster: Roster;
   readonly words: readonly Uint8Array[];
   /** Incarnations so far. */
-  readonly boots: Int32Array;
+  readonly generations: Int32Array;
   readonly #bodies: Bodies;
   /** The initial share of each robot. A robot that has lost it begins with nothing. */
   readonly #shares: (SecretUpdate | undefined)[];
@@ -49,7 +49,7 @@ export class SecretPopulation implements Population<SecretSummary, SecretUpdate,
     this.keys = Int32Array.from(this.ids, (id) => hash32(id));
     this.roster = new Roster(this.ids);
     this.words = secretWords(words);
-    this.boots = new Int32Array(robots);
+    this.generations = new Int32Array(robots);
     this.#bornUs = new Float64Array(robots);
     const entries: Word[] = this.words.map((value, index) => ({ index, value }));
     this.#shares = deal(words, robots, copies, seededRandom(`${seed}:deal`)).map((hand) =>
@@ -91,12 +91,12 @@ export class SecretPopulation implements Population<SecretSummary, SecretUpdate,
 
   /** Begins the next incarnation of a robot, with its share. */
   begin(index: number, nowUs: number, clockMs: number): void {
-    const boot = (this.boots[index]! += 1);
+    const generation = (this.generations[index]! += 1);
     this.#bornUs[index] = nowUs;
-    this.#bodies.begin(index, boot, clockMs);
+    this.#bodies.begin(index, generation, clockMs);
     const share = this.#shares[index];
     if (share === undefined) return;
-    this.replica(index).merge(share, { from: this.ids[index]!, boot, seq: 0 });
+    this.replica(index).merge(share, { from: this.ids[index]!, generation, seq: 0 });
   }
 
   /** Ends an incarnation: what it had learned is lost. */
@@ -151,8 +151,8 @@ class View implements RobotView {
     return this.#population.ids[this.index]!;
   }
 
-  get boot(): number {
-    return this.#population.boots[this.index]!;
+  get generation(): number {
+    return this.#population.generations[this.index]!;
   }
 
   get known(): SecretSummary {

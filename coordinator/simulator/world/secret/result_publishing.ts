@@ -29,11 +29,11 @@ const RETRY_US = 200_000;
 const PULSE_US = 250_000;
 
 /** Tries of one life have numbers of their own: one life never comes to so many. */
-const TRIES_IN_A_LIFE = 1 << 20;
+const TRIES_IN_A_GENERATION = 1 << 20;
 
 /** How far one incarnation has got. */
 interface Attempt {
-  readonly boot: number;
+  readonly generation: number;
   readonly steps: PublishingSteps;
   readonly claim: Claim;
   readonly bytes: Uint8Array;
@@ -82,8 +82,9 @@ export class ResultPublishing {
     if (this.#held === undefined) return false;
     this.#held = undefined;
     this.#options.witness.storeForgot();
-    for (const [robot, { boot, steps }] of this.#attempts) {
-      if (steps.holds) this.#options.wheel.schedule(nowUs + PULSE_US, EVENT.reassert, robot, boot);
+    for (const [robot, { generation, steps }] of this.#attempts) {
+      if (steps.holds)
+        this.#options.wheel.schedule(nowUs + PULSE_US, EVENT.reassert, robot, generation);
     }
     return true;
   }
@@ -94,13 +95,13 @@ export class ResultPublishing {
   }
 
   /** Performs an event of {@linkcode EVENT} that belongs to a living robot. */
-  perform(kind: number, robot: number, boot: number, nowUs: number): void {
+  perform(kind: number, robot: number, generation: number, nowUs: number): void {
     const attempt = this.#attempts.get(robot);
     if (attempt === undefined) {
       if (kind === EVENT.victory) this.#begin(robot, nowUs);
       return;
     }
-    if (attempt.boot !== boot) return;
+    if (attempt.generation !== generation) return;
     if (kind === EVENT.claim) this.#claim(robot, attempt, nowUs);
     else if (kind === EVENT.claimReply) this.#receiveReply(robot, attempt, nowUs);
     else if (kind === EVENT.written) this.#written(robot, attempt, nowUs);
@@ -115,11 +116,11 @@ export class ResultPublishing {
       wrong(robot);
       return;
     }
-    const boot = population.boots[robot]!;
-    const claim = { claimant: population.ids[robot]!, boot, digest: "" };
+    const generation = population.generations[robot]!;
+    const claim = { claimant: population.ids[robot]!, generation, digest: "" };
     const steps = new PublishingSteps();
     this.#attempts.set(robot, {
-      boot,
+      generation,
       steps,
       claim,
       bytes,
@@ -139,15 +140,15 @@ export class ResultPublishing {
         this.#ask(robot, attempt, nowUs);
         return;
       case "write":
-        if (!faults.healed && faults.lives.diesAtWrite(robot, nowUs / 1000)) {
+        if (!faults.healed && faults.generations.diesAtWrite(robot, nowUs / 1000)) {
           crash(robot, "died while it wrote the file");
           return;
         }
-        wheel.schedule(nowUs + WRITE_US, EVENT.written, robot, attempt.boot);
+        wheel.schedule(nowUs + WRITE_US, EVENT.written, robot, attempt.generation);
         return;
       case "announce":
         if (faults.storeAway(robot, nowUs)) {
-          wheel.schedule(nowUs + RETRY_US, EVENT.victory, robot, attempt.boot);
+          wheel.schedule(nowUs + RETRY_US, EVENT.victory, robot, attempt.generation);
           return;
         }
         attempt.steps.announced();
@@ -164,17 +165,17 @@ export class ResultPublishing {
   #reassert(robot: number, attempt: Attempt, nowUs: number): void {
     if (!attempt.steps.holds) return;
     if (!attempt.asking) this.#ask(robot, attempt, nowUs);
-    else this.#options.wheel.schedule(nowUs + RETRY_US, EVENT.reassert, robot, attempt.boot);
+    else this.#options.wheel.schedule(nowUs + RETRY_US, EVENT.reassert, robot, attempt.generation);
   }
 
   #ask(robot: number, attempt: Attempt, nowUs: number): void {
     const { wheel, faults } = this.#options;
-    const { boot } = attempt;
+    const { generation } = attempt;
     attempt.tries += 1;
     attempt.asking = true;
-    const number = boot * TRIES_IN_A_LIFE + attempt.tries;
+    const number = generation * TRIES_IN_A_GENERATION + attempt.tries;
     attempt.fate = faults.healed ? ANSWERED : faults.store.claim(robot, number, nowUs / 1000);
-    wheel.schedule(nowUs + HOP_US, EVENT.claim, robot, boot);
+    wheel.schedule(nowUs + HOP_US, EVENT.claim, robot, generation);
   }
 
   /** The claim reaches the channel: SET NX, and a refusal is read back. */
@@ -188,14 +189,14 @@ export class ResultPublishing {
       } else {
         attempt.reply = refusedClaim(this.#held, attempt.claim);
       }
-      if (!faults.healed && faults.lives.diesAtClaim(robot, nowUs / 1000)) {
+      if (!faults.healed && faults.generations.diesAtClaim(robot, nowUs / 1000)) {
         crash(robot, "died before it knew how its claim went");
         return;
       }
       if (attempt.fate.replyLost) attempt.reply = undefined;
     }
     const delayUs = Math.round(attempt.fate.delayMs * 1000);
-    wheel.schedule(nowUs + HOP_US + delayUs, EVENT.claimReply, robot, attempt.boot);
+    wheel.schedule(nowUs + HOP_US + delayUs, EVENT.claimReply, robot, attempt.generation);
   }
 
   #receiveReply(robot: number, attempt: Attempt, nowUs: number): void {
@@ -203,7 +204,7 @@ export class ResultPublishing {
     attempt.asking = false;
     if (attempt.reply === undefined) {
       const again = attempt.steps.step === "claim" ? EVENT.victory : EVENT.reassert;
-      wheel.schedule(nowUs + RETRY_US, again, robot, attempt.boot);
+      wheel.schedule(nowUs + RETRY_US, again, robot, attempt.generation);
       return;
     }
     const before = attempt.steps.step;
@@ -216,9 +217,9 @@ export class ResultPublishing {
   #written(robot: number, attempt: Attempt, nowUs: number): void {
     const { wheel, faults, witness } = this.#options;
     attempt.tries += 1;
-    const number = attempt.boot * TRIES_IN_A_LIFE + attempt.tries;
+    const number = attempt.generation * TRIES_IN_A_GENERATION + attempt.tries;
     if (!faults.healed && faults.store.failsToWrite(robot, number, nowUs / 1000)) {
-      wheel.schedule(nowUs + RETRY_US, EVENT.victory, robot, attempt.boot);
+      wheel.schedule(nowUs + RETRY_US, EVENT.victory, robot, attempt.generation);
       return;
     }
     // The last moment to see that another has claimed meanwhile, as before the rename of a real file.

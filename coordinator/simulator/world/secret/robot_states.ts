@@ -24,7 +24,7 @@ export interface Bodies {
   /** What a living robot knows; of suspended robots as above. */
   replica(index: number): SecretReplica;
   /** Begins an incarnation that knows nothing. */
-  begin(index: number, boot: number, clockMs: number): void;
+  begin(index: number, generation: number, clockMs: number): void;
   end(index: number): void;
   /** Looks at the memory of a robot, at its first part and then at its second, and changes nothing. */
   glance(index: number): number;
@@ -46,11 +46,11 @@ function makeRobot(
   { scenario, roster }: Making,
   replica: SecretReplica,
   id: RobotId,
-  boot: number,
+  generation: number,
   nowMs: number,
 ): SecretRobot {
   const { exchange, fanout, quietMs } = scenario;
-  const robot = new Robot({ id, boot, replica, exchange, fanout, quietMs, nowMs });
+  const robot = new Robot({ id, generation, replica, exchange, fanout, quietMs, nowMs });
   robot.setPeers(roster);
   return robot;
 }
@@ -75,11 +75,11 @@ export class PerRobotState implements Bodies {
     return this.#replicas[index]!;
   }
 
-  begin(index: number, boot: number, clockMs: number): void {
+  begin(index: number, generation: number, clockMs: number): void {
     const id = this.#making.roster.at(index);
     const replica = makeReplica(this.#making, id);
     this.#replicas[index] = replica;
-    this.#robots[index] = makeRobot(this.#making, replica, id, boot, clockMs);
+    this.#robots[index] = makeRobot(this.#making, replica, id, generation, clockMs);
   }
 
   end(index: number): void {
@@ -102,7 +102,7 @@ export class SharedState implements Bodies {
   readonly #replica: SecretReplica;
   readonly #making: Making;
   readonly #roster: Roster;
-  readonly #lives: Uint8Array;
+  readonly #generations: Uint8Array;
   readonly #memories: Float64Array;
   readonly #known: Int32Array;
   /** Integers for the known words of each robot. */
@@ -117,13 +117,13 @@ export class SharedState implements Bodies {
     this.#replica = makeReplica(making, roster.at(0));
     this.#robot = makeRobot(making, this.#replica, roster.at(0), 0, 0);
     this.#width = Math.ceil(scenario.words / 32);
-    this.#lives = new Uint8Array(scenario.robots);
+    this.#generations = new Uint8Array(scenario.robots);
     this.#memories = new Float64Array(scenario.robots * SUSPENDED_NUMBERS);
     this.#known = new Int32Array(scenario.robots * this.#width);
   }
 
   robot(index: number): SecretRobot | undefined {
-    if (this.#lives[index] === 0) return undefined;
+    if (this.#generations[index] === 0) return undefined;
     if (this.#awake !== index) this.#wake(index);
     return this.#robot;
   }
@@ -133,17 +133,17 @@ export class SharedState implements Bodies {
     return this.#replica;
   }
 
-  begin(index: number, boot: number, clockMs: number): void {
+  begin(index: number, generation: number, clockMs: number): void {
     this.#sleep();
-    const fresh = makeRobot(this.#making, this.#replica, this.#robot.id, boot, clockMs);
+    const fresh = makeRobot(this.#making, this.#replica, this.#robot.id, generation, clockMs);
     fresh.suspend(this.#memories, index * SUSPENDED_NUMBERS);
     this.#known.fill(0, index * this.#width, (index + 1) * this.#width);
-    this.#lives[index] = 1;
+    this.#generations[index] = 1;
   }
 
   end(index: number): void {
     if (this.#awake === index) this.#awake = -1;
-    this.#lives[index] = 0;
+    this.#generations[index] = 0;
   }
 
   glance(index: number): number {

@@ -78,8 +78,8 @@ export class SyncedPopulation implements Population<undefined, Uint8Array, Robot
     return this.secret.keys;
   }
 
-  get boots(): Int32Array {
-    return this.secret.boots;
+  get generations(): Int32Array {
+    return this.secret.generations;
   }
 
   robot(index: number): SyncedRobot | undefined {
@@ -101,9 +101,9 @@ export class SyncedPopulation implements Population<undefined, Uint8Array, Robot
   begin(index: number, nowUs: number, nowMs: number): void {
     this.secret.begin(index, nowUs, nowMs);
     const { fanout, quietMs } = this.#scenario;
-    const [id, boot] = [this.ids[index]!, this.boots[index]!];
+    const [id, generation] = [this.ids[index]!, this.generations[index]!];
     const replica = new SyncedReplica(this.secret.replica(index), this.#words, this.#strategy);
-    const robot = new Robot({ id, boot, replica, fanout, quietMs, nowMs });
+    const robot = new Robot({ id, generation, replica, fanout, quietMs, nowMs });
     robot.setPeers(this.secret.roster);
     this.#robots[index] = robot;
   }

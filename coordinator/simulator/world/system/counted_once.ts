@@ -19,11 +19,11 @@ interface Counting {
 }
 
 export function countedOnce(): Invariant<Counting, unknown> {
-  const lives = new Set<Counts>();
+  const generations = new Set<Counts>();
   /** The highest value that each life has shown. */
   const shown = new WeakMap<Counting, number>();
   const sum = (what: keyof Counts): number =>
-    [...lives].reduce((total, counts) => total + counts[what], 0);
+    [...generations].reduce((total, counts) => total + counts[what], 0);
   const wrong = (value: number, least: number, of: string): string | undefined =>
     value >= least && value <= sum("made")
       ? undefined
@@ -31,7 +31,7 @@ export function countedOnce(): Invariant<Counting, unknown> {
   return {
     name: "counted_once",
     operated({ node }) {
-      lives.add(node.counts);
+      generations.add(node.counts);
       const { value } = node.votes;
       const before = shown.get(node) ?? 0;
       shown.set(node, value);

@@ -5,7 +5,7 @@
  */
 import type { Checker } from "../../invariants/checker.ts";
 import { Findings } from "../../invariants/findings.ts";
-import type { LifeListener } from "./system_life.ts";
+import type { LifecycleListener } from "./system_life.ts";
 import type { Invariant, Occasion } from "./system.ts";
 
 interface Outcome<Node> {
@@ -15,7 +15,7 @@ interface Outcome<Node> {
 
 export const CONVERGENCE = "convergence";
 
-export class InvariantCheckers<Operation, Node> implements LifeListener<Operation, Node> {
+export class InvariantCheckers<Operation, Node> implements LifecycleListener<Operation, Node> {
   readonly checkers: readonly Checker<number, never>[];
   readonly #invariants: readonly (readonly [Invariant<Node, Operation>, Findings])[];
   readonly #occasion: (index: number, node: Node) => Occasion<Node>;

@@ -5,14 +5,14 @@
  *
  * @module
  */
-import { MeshCore, type MeshSurroundings } from "../../../../robots/mesh/mesh_core.ts";
-import { newLife } from "../../../../robots/engine/life_number.ts";
+import { MeshCore, type MeshEnvironment } from "../../../../robots/mesh/mesh_core.ts";
+import { newGeneration } from "../../../../robots/engine/life_number.ts";
 import type { Attachments } from "../../../../robots/mesh/probe_note.ts";
 import { MeshStore } from "../../../../robots/mesh/mesh_store.ts";
 import { DiskJournal } from "../../../../robots/storage/disk_journal.ts";
-import type { MessageCodec, SystemSurroundings } from "./system.ts";
+import type { MessageCodec, SystemEnvironment } from "./system.ts";
 
-export interface MeshLife {
+export interface MeshGeneration {
   /** Another one after a clock was put back. */
   readonly core: MeshCore;
   readonly store: MeshStore;
@@ -26,16 +26,19 @@ export const BYTES: MessageCodec<Uint8Array> = {
 };
 
 /** @param attachments What goes with probes. */
-export function beginMeshLife(
-  given: SystemSurroundings<Uint8Array>,
+export function beginMeshGeneration(
+  given: SystemEnvironment<Uint8Array>,
   attachments: Attachments = {},
-): MeshLife {
+): MeshGeneration {
   const { id, ids, nowMs, random, after, wallMs, disk, send } = given;
   const journal = new DiskJournal(disk, "entries", true);
   const hasDisk = id !== ids[0];
-  const begin = (life: number, outlived?: MeshCore): MeshCore =>
-    new MeshCore({ id, life, peers: ids, ...(hasDisk && { journal }), outlived }, surroundings);
-  const surroundings: MeshSurroundings = {
+  const begin = (generation: number, outlived?: MeshCore): MeshCore =>
+    new MeshCore(
+      { id, generation, peers: ids, ...(hasDisk && { journal }), outlived },
+      environment,
+    );
+  const environment: MeshEnvironment = {
     ...attachments,
     nowMs,
     random,
@@ -49,14 +52,14 @@ export function beginMeshLife(
     },
     keysChanged: (keys) => store?.keysChanged(keys),
     inherited: (isKnown) => store?.inherit(isKnown),
-    outlived(life) {
+    outlived(generation) {
       core.stop();
-      core = begin(newLife(wallMs(), random, life), core);
+      core = begin(newGeneration(wallMs(), random, generation), core);
       store?.attach(core);
     },
   };
   let store: MeshStore | undefined;
-  let core = begin(newLife(wallMs(), random));
+  let core = begin(newGeneration(wallMs(), random));
   store = new MeshStore(core);
   return {
     get core() {

@@ -11,7 +11,7 @@ import { MeshCounter } from "../../../../robots/mesh/merged_map.ts";
 import type { MeshCore } from "../../../../robots/mesh/mesh_core.ts";
 import { KIND, prefixOf } from "../../../../robots/mesh/values.ts";
 import { type Counts, countedOnce } from "./counted_once.ts";
-import { beginMeshLife, BYTES } from "./mesh_life.ts";
+import { beginMeshGeneration, BYTES } from "./mesh_life.ts";
 import { nothingLost, type Write } from "./nothing_lost.ts";
 import type { System, SystemNode } from "./system.ts";
 
@@ -35,22 +35,22 @@ export interface MeshNode extends SystemNode<Uint8Array, MeshOperation> {
 
 export const meshSystem: System<Uint8Array, MeshOperation, MeshNode> = {
   codec: BYTES,
-  create(surroundings) {
-    const { id } = surroundings;
-    const life = beginMeshLife(surroundings);
-    const { store, flush } = life;
+  create(environment) {
+    const { id } = environment;
+    const generation = beginMeshGeneration(environment);
+    const { store, flush } = generation;
     const map = new MeshMap(store, "");
     const votes = new MeshCounter(store, "votes");
     const writes: Write[] = [];
     const counts = { made: 0, acknowledged: 0 };
     return {
       get core() {
-        return life.core;
+        return generation.core;
       },
       writes,
       counts,
       votes,
-      receive: (message) => life.core.receive(message),
+      receive: (message) => generation.core.receive(message),
       operate(operation) {
         const { kind } = operation;
         if (kind === "appear") {
@@ -65,7 +65,7 @@ export const meshSystem: System<Uint8Array, MeshOperation, MeshNode> = {
         }
         const { key } = operation;
         const standing = (): KvHistory | undefined =>
-          life.core.state.history(prefixOf(KIND.map, "") + key);
+          generation.core.state.history(prefixOf(KIND.map, "") + key);
         const before = standing()?.stamp;
         if (kind === "set") map.set(key, operation.value);
         else if (!map.delete(key)) return "not there";

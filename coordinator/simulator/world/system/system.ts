@@ -5,17 +5,17 @@
  * @module
  */
 import type { Random } from "../../../../robots/engine/random.ts";
-import type { Surroundings } from "../../../../robots/engine/surroundings.ts";
+import type { Environment } from "../../../../robots/engine/surroundings.ts";
 import type { Disk } from "../../../../robots/storage/disk_contract.ts";
 
 /** All that a node has. There is no other time, chance, network or memory that outlives it. */
-export interface SystemSurroundings<Message> extends Surroundings {
+export interface SystemEnvironment<Message> extends Environment {
   /** Such as `r1`. */
   readonly id: string;
   /** All nodes, including itself. */
   readonly ids: readonly string[];
   /** Which incarnation this is, from 1. */
-  readonly life: number;
+  readonly generation: number;
   /**
    * The clock of its machine, milliseconds since the Unix epoch. Faults strike this one: it may be wrong and
    * jump, while `nowMs` goes on evenly.
@@ -96,7 +96,7 @@ export interface System<
   Node extends SystemNode<Message, Operation> = SystemNode<Message, Operation>,
 > {
   /** Begins an incarnation of a node. */
-  create(surroundings: SystemSurroundings<Message>): Node;
+  create(environment: SystemEnvironment<Message>): Node;
   /** Draws an operation for some node, while there are faults. */
   operation(random: Random): Operation;
   /** New invariants for one run. */

@@ -9,22 +9,22 @@ import type { Random } from "../../../../robots/engine/random.ts";
 import type { Effects } from "../../../../robots/engine/robot.ts";
 import type { Disk } from "../../../../robots/storage/disk_contract.ts";
 import type { Actor, WorldEffects } from "../population.ts";
-import type { System, SystemNode, SystemSurroundings } from "./system.ts";
+import type { System, SystemNode, SystemEnvironment } from "./system.ts";
 
 /** When a run begins, by clocks that are right: 1 January 2026. */
 const EPOCH_MS = Date.UTC(2026, 0);
 
 /** Hears what nodes do. */
-export interface LifeListener<Operation, Node> {
+export interface LifecycleListener<Operation, Node> {
   operated(index: number, node: Node, operation: Operation, result: unknown): void;
   stepped(index: number, node: Node): void;
 }
 
-export interface SystemLifeOptions<M, Operation, Node extends SystemNode<M, Operation>> {
+export interface SystemGenerationOptions<M, Operation, Node extends SystemNode<M, Operation>> {
   readonly system: System<M, Operation, Node>;
-  readonly listener: LifeListener<Operation, Node>;
+  readonly listener: LifecycleListener<Operation, Node>;
   readonly index: number;
-  readonly boot: number;
+  readonly generation: number;
   readonly ids: readonly RobotId[];
   readonly disk: Disk;
   readonly random: Random;
@@ -35,25 +35,25 @@ export interface SystemLifeOptions<M, Operation, Node extends SystemNode<M, Oper
 }
 
 /** Messages of a system are sent as updates. */
-export class SystemLife<M, Operation, Node extends SystemNode<M, Operation>> implements Actor<
+export class SystemGeneration<M, Operation, Node extends SystemNode<M, Operation>> implements Actor<
   undefined,
   M
 > {
   /** Absent before it has begun. */
   node: Node | undefined;
-  readonly #options: SystemLifeOptions<M, Operation, Node>;
+  readonly #options: SystemGenerationOptions<M, Operation, Node>;
   /** What its wall clock showed last. */
   #wallMs = 0;
   #sent = 0;
   #isDone = false;
 
-  constructor(options: SystemLifeOptions<M, Operation, Node>) {
+  constructor(options: SystemGenerationOptions<M, Operation, Node>) {
     this.#options = options;
   }
 
   start(nowMs: number, effects: WorldEffects<undefined, M>): void {
     this.#wallMs = nowMs;
-    this.node = this.#options.system.create(this.#surroundings(effects));
+    this.node = this.#options.system.create(this.#environment(effects));
     this.#stepped();
   }
 
@@ -82,12 +82,12 @@ export class SystemLife<M, Operation, Node extends SystemNode<M, Operation>> imp
     this.#stepped();
   }
 
-  #surroundings(effects: WorldEffects<undefined, M>): SystemSurroundings<M> {
-    const { ids, index, boot, disk, random, trueMs } = this.#options;
+  #environment(effects: WorldEffects<undefined, M>): SystemEnvironment<M> {
+    const { ids, index, generation, disk, random, trueMs } = this.#options;
     return {
       id: ids[index]!,
       ids,
-      life: boot,
+      generation,
       disk,
       random,
       nowMs: trueMs,
@@ -103,12 +103,12 @@ export class SystemLife<M, Operation, Node extends SystemNode<M, Operation>> imp
   }
 
   #send(to: string, update: M, effects: Effects<undefined, M>): void {
-    const { ids, index, boot } = this.#options;
+    const { ids, index, generation } = this.#options;
     const position = ids.indexOf(to as RobotId);
     if (position < 0) throw new Error(`${ids[index]} cannot send to ${to}: there is no such node`);
     if (position === index) return;
     this.#sent += 1;
-    const header = { from: ids[index]!, boot, seq: this.#sent };
+    const header = { from: ids[index]!, generation, seq: this.#sent };
     effects.send(ids[position]!, { ...emptyDraft(), ...header, update }, position);
   }
 

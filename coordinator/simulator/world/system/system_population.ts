@@ -12,12 +12,12 @@ import type { Actor, Population } from "../population.ts";
 import type { Scenario } from "../scenario.ts";
 import type { MessageContent } from "../step.ts";
 import type { System, SystemNode } from "./system.ts";
-import { type LifeListener, SystemLife } from "./system_life.ts";
+import { type LifecycleListener, SystemGeneration } from "./system_life.ts";
 
 export interface SystemPopulationOptions<M, Operation, Node extends SystemNode<M, Operation>> {
   readonly system: System<M, Operation, Node>;
   readonly scenario: Pick<Scenario, "robots" | "seed" | "faultsMs">;
-  readonly listener: LifeListener<Operation, Node>;
+  readonly listener: LifecycleListener<Operation, Node>;
   /** True time since the run began. */
   readonly trueMs: () => number;
 }
@@ -29,9 +29,9 @@ export class SystemPopulation<
 > implements Population<undefined, M, number> {
   readonly ids: readonly RobotId[];
   readonly keys: Int32Array;
-  readonly boots: Int32Array;
+  readonly generations: Int32Array;
   readonly #options: SystemPopulationOptions<M, Operation, Node>;
-  readonly #lives: (SystemLife<M, Operation, Node> | undefined)[];
+  readonly #generations: (SystemGeneration<M, Operation, Node> | undefined)[];
   readonly #disks: MemoryDisk[];
   readonly #bornUs: Float64Array;
   #healed: boolean;
@@ -41,8 +41,8 @@ export class SystemPopulation<
     this.#options = options;
     this.ids = Array.from({ length: robots }, (_, index) => robotName(index));
     this.keys = Int32Array.from(this.ids, (id) => hash32(id));
-    this.boots = new Int32Array(robots);
-    this.#lives = this.ids.map(() => undefined);
+    this.generations = new Int32Array(robots);
+    this.#generations = this.ids.map(() => undefined);
     this.#disks = this.ids.map(() => new MemoryDisk());
     this.#bornUs = new Float64Array(robots);
     this.#healed = faultsMs === 0;
@@ -59,7 +59,7 @@ export class SystemPopulation<
 
   /** The nodes that run, by number. */
   get nodes(): readonly (Node | undefined)[] {
-    return this.#lives.map((life) => life?.node);
+    return this.#generations.map((instance) => instance?.node);
   }
 
   /** Whether every node runs and they agree. */
@@ -69,28 +69,28 @@ export class SystemPopulation<
   }
 
   robot(index: number): Actor<undefined, M> | undefined {
-    return this.#lives[index];
+    return this.#generations[index];
   }
 
   begin(index: number, nowUs: number): void {
     const { system, scenario, listener, trueMs } = this.#options;
-    const boot = (this.boots[index]! += 1);
+    const generation = (this.generations[index]! += 1);
     this.#bornUs[index] = nowUs;
-    this.#lives[index] = new SystemLife({
+    this.#generations[index] = new SystemGeneration({
       system,
       listener,
       index,
-      boot,
+      generation,
       ids: this.ids,
       disk: this.#disks[index]!,
-      random: seededRandom(`${scenario.seed}:${this.ids[index]}:${boot}`),
+      random: seededRandom(`${scenario.seed}:${this.ids[index]}:${generation}`),
       trueMs,
       group: this,
     });
   }
 
   end(index: number): void {
-    this.#lives[index] = undefined;
+    this.#generations[index] = undefined;
   }
 
   heal(): void {

@@ -97,7 +97,7 @@ export function drawDiagram(diagram: Diagram, sheet: Sheet): void {
   if (ways.length > ARROWS_MAX) drawBusy(diagram, ways, sheet);
   else drawArrows(diagram, ways, sheet);
   if (selected !== undefined) {
-    drawWays(diagram, [selected], sheet, { colour: "ink", width: 2.5, alpha: 1 });
+    drawWays(diagram, [selected], sheet, { color: "ink", width: 2.5, alpha: 1 });
   }
   const named = ways.filter((way) => isFound(diagram, way));
   if (named.length <= LABELS_MAX) drawNames(diagram, named, sheet);
@@ -126,9 +126,9 @@ function lineOf({ messages, lanes }: Diagram, way: number, sheet: Sheet): Line {
   return { x1: xOf(fromS, sheet), y1, x2: xOf(toS, sheet), y2 };
 }
 
-function drawLanes(lanes: Lanes, { context, width, colour }: Sheet): void {
+function drawLanes(lanes: Lanes, { context, width, color }: Sheet): void {
   const height = laneHeight(lanes);
-  context.strokeStyle = colour("grid");
+  context.strokeStyle = color("grid");
   context.lineWidth = 1;
   context.beginPath();
   for (let i = 0; i < lanes.names.length; i += lanesPerName(height)) {
@@ -146,10 +146,10 @@ function lanesPerName(height: number): number {
 
 /** Over whatever comes in from the left. */
 function drawLaneNames({ names }: Pick<Lanes, "names">, sheet: Sheet): void {
-  const { context, colour } = sheet;
-  context.fillStyle = colour("paper");
+  const { context, color } = sheet;
+  context.fillStyle = color("paper");
   context.fillRect(0, 0, LEFT, sheet.height);
-  context.fillStyle = colour("ink");
+  context.fillStyle = color("ink");
   const height = laneHeight({ names });
   const every = lanesPerName(height);
   for (const [i, name] of names.entries()) {
@@ -159,12 +159,12 @@ function drawLaneNames({ names }: Pick<Lanes, "names">, sheet: Sheet): void {
 
 /** Lanes of nodes that were down or stood still. */
 function drawDown({ facts, lanes }: Diagram, sheet: Sheet): void {
-  const { context, width, view, colour } = sheet;
+  const { context, width, view, color } = sheet;
   const height = laneHeight(lanes);
   for (const { kind, fromS, toS, nodes } of facts.faults) {
     if (toS < view.fromS || fromS > view.toS) continue;
     const from = Math.max(LEFT, xOf(fromS, sheet));
-    context.fillStyle = colour(`fault-${kind}`);
+    context.fillStyle = color(`fault-${kind}`);
     for (const node of nodes) {
       const lane = lanes.names.indexOf(node);
       const to = Math.min(width, xOf(toS, sheet));
@@ -180,25 +180,25 @@ function drawArrows(diagram: Diagram, ways: readonly number[], sheet: Sheet): vo
   const lost = bright.filter((way) => isLost(fateOf(way)));
   const arrived = bright.filter((way) => fateOf(way) === "received");
   const open = bright.filter((way) => fateOf(way) === "under way");
-  drawWays(diagram, faint, sheet, { colour: "soft", width: 1, alpha: 0.2 });
-  drawWays(diagram, open, sheet, { colour: "soft", width: 1, alpha: 0.6 });
+  drawWays(diagram, faint, sheet, { color: "soft", width: 1, alpha: 0.2 });
+  drawWays(diagram, open, sheet, { color: "soft", width: 1, alpha: 0.6 });
   const { messages } = diagram;
   const [carrying, others] = [true, false].map((isWanted) =>
     arrived.filter((way) => carriesWords(diagram, messages.ways.messages[way]!) === isWanted),
   ) as [number[], number[]];
-  drawWays(diagram, others, sheet, { colour: "soft", width: 1, alpha: 0.5 });
-  drawWays(diagram, carrying, sheet, { colour: "know", width: 1, alpha: 0.85 });
-  drawWays(diagram, lost, sheet, { colour: "bad", width: 1.5, alpha: 1 });
+  drawWays(diagram, others, sheet, { color: "soft", width: 1, alpha: 0.5 });
+  drawWays(diagram, carrying, sheet, { color: "know", width: 1, alpha: 0.85 });
+  drawWays(diagram, lost, sheet, { color: "bad", width: 1.5, alpha: 1 });
 }
 
 function drawWays(
   diagram: Diagram,
   ways: readonly number[],
   sheet: Sheet,
-  look: { readonly colour: string; readonly width: number; readonly alpha: number },
+  look: { readonly color: string; readonly width: number; readonly alpha: number },
 ): void {
   const { context } = sheet;
-  context.strokeStyle = sheet.colour(look.colour);
+  context.strokeStyle = sheet.color(look.color);
   context.lineWidth = look.width;
   context.globalAlpha = look.alpha;
   context.beginPath();
@@ -227,7 +227,7 @@ function drawNames(diagram: Diagram, ways: readonly number[], sheet: Sheet): voi
     const { message, fate } = diagram.messages.ways.at(way);
     const type = diagram.messages.typeOf(message).slice(0, NAME_MAX);
     const lost = isLost(fate);
-    context.fillStyle = sheet.colour(lost ? "bad" : "ink");
+    context.fillStyle = sheet.color(lost ? "bad" : "ink");
     // In the middle of what can be seen of it.
     const x = (Math.max(LEFT, x1) + Math.min(sheet.width, x2)) / 2;
     const y = x2 > x1 ? y1 + ((x - x1) / (x2 - x1)) * (y2 - y1) : (y1 + y2) / 2;
@@ -254,7 +254,7 @@ function drawCross(context: Sheet["context"], x: number, y: number): void {
 
 /** How many messages each lane sent and got, pixel by pixel; losses, and what was found, as ticks. */
 function drawBusy(diagram: Diagram, ways: readonly number[], sheet: Sheet): void {
-  const { context, width, colour } = sheet;
+  const { context, width, color } = sheet;
   const { messages, lanes, found } = diagram;
   const { ways: all } = messages;
   const height = laneHeight(lanes);
@@ -286,7 +286,7 @@ function drawBusy(diagram: Diagram, ways: readonly number[], sheet: Sheet): void
     const x = LEFT + (cell % columns);
     context.fillRect(x, TOP + (lane + 0.5 - share / 2) * height, 1, share * height);
   };
-  context.fillStyle = colour("know");
+  context.fillStyle = color("know");
   for (const [cell, count] of counts.entries()) {
     if (count === 0) continue;
     context.globalAlpha = 0.25 + 0.75 * (Math.log1p(count) / Math.log1p(most));
@@ -294,7 +294,7 @@ function drawBusy(diagram: Diagram, ways: readonly number[], sheet: Sheet): void
   }
   context.globalAlpha = 1;
   for (const [name, cells] of ticks) {
-    context.fillStyle = colour(name);
+    context.fillStyle = color(name);
     for (const cell of cells) paint(cell, 0.9);
   }
 }

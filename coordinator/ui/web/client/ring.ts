@@ -71,7 +71,7 @@ function drawRobots(
   sheet: Surface,
 ): void {
   const { robots, facts } = run;
-  const { context, colour } = sheet;
+  const { context, color } = sheet;
   const states = facts.nodes.map((_, robot) => robots.at(robot, atS));
   const shadeOf = ({ known }: Knowledge): number =>
     robots.total === 0 ? 0 : Math.round((known / robots.total) * SHADES);
@@ -85,7 +85,7 @@ function drawRobots(
   };
   // A halo: lines around robots say how they are.
   if (selected !== undefined) {
-    context.fillStyle = colour("ink");
+    context.fillStyle = color("ink");
     context.globalAlpha = 0.3;
     context.beginPath();
     context.arc(seats.x[selected]!, seats.y[selected]!, seats.radius * 1.17 + 8, 0, 2 * Math.PI);
@@ -94,14 +94,14 @@ function drawRobots(
   }
   // Many small circles take a browser long: none that nobody sees.
   if (seats.radius >= NAMED_RADIUS) {
-    context.fillStyle = colour("paper");
+    context.fillStyle = color("paper");
     circles(() => true, seats.radius + 1);
     context.fill();
   }
-  context.fillStyle = colour("empty");
+  context.fillStyle = color("empty");
   circles((state) => isUp(state) && shadeOf(state) < SHADES);
   context.fill();
-  context.fillStyle = colour("know");
+  context.fillStyle = color("know");
   for (let shade = 1; shade <= SHADES; shade++) {
     context.globalAlpha = shade / SHADES;
     circles((state) => isUp(state) && shadeOf(state) === shade);
@@ -111,16 +111,16 @@ function drawRobots(
   context.lineWidth = Math.min(2, seats.radius / 3);
   context.setLineDash(seats.radius < NAMED_RADIUS ? [] : [4, 4]);
   for (const [condition, name] of GONE) {
-    context.strokeStyle = colour(name);
+    context.strokeStyle = color(name);
     circles((state) => state.condition === condition, seats.radius - 1);
     context.stroke();
   }
   context.setLineDash([]);
   context.lineWidth = Math.min(2, seats.radius / 3);
-  context.strokeStyle = colour("know");
+  context.strokeStyle = color("know");
   circles(({ condition }) => condition === "done", seats.radius * 1.17 + 1);
   context.stroke();
-  context.strokeStyle = colour("ink");
+  context.strokeStyle = color("ink");
   circles(({ condition }) => condition === "winner", seats.radius * 1.17 + 1);
   context.lineWidth = 3;
   context.stroke();
@@ -137,7 +137,7 @@ function drawNames(
   { facts, robots }: Run,
   states: readonly Knowledge[],
   seats: Seats,
-  { context, colour }: Surface,
+  { context, color }: Surface,
 ): void {
   context.font = `600 ${Math.round(seats.radius * 0.62)}px system-ui, sans-serif`;
   context.textAlign = "center";
@@ -145,7 +145,7 @@ function drawNames(
   for (const [robot, state] of states.entries()) {
     const gone = GONE.find(([condition]) => condition === state.condition)?.[1];
     const isDark = state.known * 2 > robots.total;
-    context.fillStyle = colour(gone ?? (isDark ? "on-know" : "ink"));
+    context.fillStyle = color(gone ?? (isDark ? "on-know" : "ink"));
     context.fillText(facts.nodes[robot]!, seats.x[robot]!, seats.y[robot]! + 1);
   }
   context.textAlign = "start";

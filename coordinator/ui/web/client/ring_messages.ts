@@ -75,7 +75,7 @@ export function drawTraffic(
   { radius }: Seats,
   sheet: Surface,
 ): void {
-  const { context, colour } = sheet;
+  const { context, color } = sheet;
   for (const { number, way, line, age } of passing) {
     const { x1, y1, x2: x, y2: y } = line;
     const lost = isLost(way.fate);
@@ -83,7 +83,7 @@ export function drawTraffic(
     const isOver = age >= 0;
     const isSelected = number === selected;
     const own = lost && isOver ? "bad" : payload ? "know" : "soft";
-    context.strokeStyle = colour(isSelected ? "ink" : own);
+    context.strokeStyle = color(isSelected ? "ink" : own);
     context.fillStyle = context.strokeStyle;
     context.lineWidth = isSelected ? 2.5 : payload ? 1.5 : 1;
     const strength = isOver ? 1 - age : 1;

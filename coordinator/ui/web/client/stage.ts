@@ -55,7 +55,7 @@ export function drawTimes(
   sheet: Sheet,
   faults: readonly { kind: string; fromS: number; toS: number; what: string }[],
 ): void {
-  const { context, width, height, view, colour } = sheet;
+  const { context, width, height, view, color } = sheet;
   context.font = "11px system-ui, sans-serif";
   context.textBaseline = "middle";
   // Faults at the same time shine through each other.
@@ -63,12 +63,12 @@ export function drawTimes(
   for (const { kind, fromS, toS } of faults) {
     if (toS < view.fromS || fromS > view.toS) continue;
     const from = Math.max(LEFT, xOf(fromS, sheet));
-    context.fillStyle = colour(`fault-${kind}`);
+    context.fillStyle = color(`fault-${kind}`);
     context.fillRect(from, TOP, Math.max(1, Math.min(width, xOf(toS, sheet)) - from), height - TOP);
   }
   context.globalAlpha = 1;
-  context.fillStyle = colour("soft");
-  context.strokeStyle = colour("grid");
+  context.fillStyle = color("soft");
+  context.strokeStyle = color("grid");
   context.lineWidth = 1;
   context.beginPath();
   for (const atS of ticks(view.fromS, view.toS, width / 90)) {

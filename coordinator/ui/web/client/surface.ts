@@ -11,7 +11,7 @@ export interface Surface {
   readonly width: number;
   readonly height: number;
   /** A colour of the style sheet, such as `ok`. */
-  readonly colour: (name: string) => string;
+  readonly color: (name: string) => string;
 }
 
 export interface Drawing {
@@ -29,19 +29,19 @@ export function surface(
   draw: (surface: Surface) => void,
 ): Drawing {
   let asked = false;
-  let colours = new Map<string, string>();
-  const colour = (name: string): string => {
-    let found = colours.get(name);
+  let colors = new Map<string, string>();
+  const color = (name: string): string => {
+    let found = colors.get(name);
     if (found === undefined) {
       const style = browser.getComputedStyle(browser.document.documentElement);
-      colours.set(name, (found = style.getPropertyValue(`--${name}`).trim()));
+      colors.set(name, (found = style.getPropertyValue(`--${name}`).trim()));
     }
     return found;
   };
   const look = (): Surface | undefined => {
     const context = canvas.getContext("2d");
     if (context === null) return undefined;
-    return { context, width: canvas.clientWidth, height: height(), colour };
+    return { context, width: canvas.clientWidth, height: height(), color };
   };
   const perform = (): void => {
     asked = false;
@@ -65,7 +65,7 @@ export function surface(
   };
   browser.addEventListener("resize", redraw);
   browser.matchMedia("(prefers-color-scheme: dark)").addEventListener("change", () => {
-    colours = new Map();
+    colors = new Map();
     redraw();
   });
   redraw();

@@ -35,7 +35,7 @@ export interface NamedRun {
 }
 
 export function drawTimeAxis(runs: readonly NamedRun[], moment: AxisMoment, sheet: Surface): void {
-  const { context, width, height, colour } = sheet;
+  const { context, width, height, color } = sheet;
   const first = runs[0]?.run;
   if (first === undefined) return;
   context.font = "12px system-ui, sans-serif";
@@ -52,11 +52,11 @@ export function drawTimeAxis(runs: readonly NamedRun[], moment: AxisMoment, shee
     else drawActivity(run, moment, plot, sheet);
   }
   // What is still to come is only a hint.
-  context.fillStyle = colour("paper");
+  context.fillStyle = color("paper");
   context.globalAlpha = 0.65;
   context.fillRect(playheadX, plot.top - 4, width - playheadX, plot.bottom - plot.top + 4);
   context.globalAlpha = 1;
-  context.fillStyle = colour("ink");
+  context.fillStyle = color("ink");
   context.fillRect(playheadX - 0.75, 0, 1.5, plot.bottom);
   context.beginPath();
   context.arc(playheadX, plot.bottom, 5, 0, 2 * Math.PI);
@@ -81,7 +81,7 @@ function drawFaultLanes(
   { facts }: Run,
   outages: readonly Outage[],
   moment: AxisMoment,
-  { context, width, colour }: Surface,
+  { context, width, color }: Surface,
 ): number {
   const cuts = facts.faults.filter(({ kind }) => kind === "cut");
   const lanes = [
@@ -91,7 +91,7 @@ function drawFaultLanes(
   context.textAlign = "right";
   for (const [lane, { name, spans }] of lanes.entries()) {
     const y = lane * LANE + LANE / 2;
-    context.fillStyle = colour("bad");
+    context.fillStyle = color("bad");
     for (const { fromS, toS } of spans) {
       const from = axisX(fromS, moment, width);
       const to = axisX(Math.min(toS, moment.endS), moment, width);
@@ -113,8 +113,8 @@ function downName(nodes: readonly string[], outages: readonly Outage[]): string 
 }
 
 function drawTicks(moment: AxisMoment, { top, bottom }: Plot, sheet: Surface): void {
-  const { context, width, colour } = sheet;
-  context.strokeStyle = colour("grid");
+  const { context, width, color } = sheet;
+  context.strokeStyle = color("grid");
   context.lineWidth = 1;
   context.beginPath();
   for (const y of [top, (top + bottom) / 2, bottom]) {
@@ -122,7 +122,7 @@ function drawTicks(moment: AxisMoment, { top, bottom }: Plot, sheet: Surface): v
     context.lineTo(width - RIGHT, Math.round(y) + 0.5);
   }
   context.stroke();
-  context.fillStyle = colour("soft");
+  context.fillStyle = color("soft");
   for (const atS of ticks(0, moment.endS, width / 110)) {
     const x = axisX(atS, moment, width);
     context.textAlign = x > width - TIME_WIDTH ? "right" : "start";
@@ -131,9 +131,9 @@ function drawTicks(moment: AxisMoment, { top, bottom }: Plot, sheet: Surface): v
   context.textAlign = "start";
 }
 
-function nameLevels(plot: Plot, { context, colour }: Surface): void {
+function nameLevels(plot: Plot, { context, color }: Surface): void {
   context.textAlign = "right";
-  context.fillStyle = colour("soft");
+  context.fillStyle = color("soft");
   for (const share of [0, 0.5, 1]) {
     context.fillText(`${share * 100} %`, LEFT - 8, heightOf(share, plot));
   }
@@ -143,9 +143,9 @@ function nameLevels(plot: Plot, { context, colour }: Surface): void {
 function drawExpected({ facts }: Run, moment: AxisMoment, plot: Plot, sheet: Surface): void {
   const expected = facts.gossip?.expected;
   if (expected === undefined) return;
-  const { context, width, colour } = sheet;
+  const { context, width, color } = sheet;
   context.setLineDash([2, 5]);
-  context.strokeStyle = colour("soft");
+  context.strokeStyle = color("soft");
   context.lineWidth = 1.5;
   context.beginPath();
   for (const [i, share] of expected.shares.entries()) {
@@ -158,8 +158,8 @@ function drawExpected({ facts }: Run, moment: AxisMoment, plot: Plot, sheet: Sur
 }
 
 function drawShares({ robots }: Run, moment: AxisMoment, plot: Plot, sheet: Surface): void {
-  const { context, width, colour } = sheet;
-  context.strokeStyle = colour("know");
+  const { context, width, color } = sheet;
+  context.strokeStyle = color("know");
   context.lineWidth = 2.5;
   context.beginPath();
   let before = heightOf(0, plot);
@@ -189,11 +189,11 @@ const BARS = 200;
 
 /** How many messages were sent, where there is nothing to know. */
 function drawActivity({ messages }: Run, moment: AxisMoment, plot: Plot, sheet: Surface): void {
-  const { context, width, colour } = sheet;
+  const { context, width, color } = sheet;
   const sent = messages.activity(moment.endS, BARS);
   const most = sent.reduce((a, b) => Math.max(a, b), 1);
   const barS = moment.endS / BARS;
-  context.fillStyle = colour("know");
+  context.fillStyle = color("know");
   for (const [i, count] of sent.entries()) {
     const from = axisX(i * barS, moment, width);
     const top = heightOf(count / most, plot);
@@ -212,7 +212,7 @@ function nameShares(
   number: number,
   moment: AxisMoment,
   plot: Plot,
-  { context, width, colour }: Surface,
+  { context, width, color }: Surface,
 ): void {
   const { name } = runs[number]!;
   const share = NAMED_SHARE - number * NAMES_APART;
@@ -223,10 +223,10 @@ function nameShares(
   const x = places[number]!;
   const left = x - name.length * LETTER_WIDTH;
   if (name === "" || x === Infinity || places.some((each) => each < x && each > left)) return;
-  context.fillStyle = colour("paper");
+  context.fillStyle = color("paper");
   context.fillRect(left, heightOf(share, plot) - 8, x - left, 16);
   context.textAlign = "right";
-  context.fillStyle = colour("ink");
+  context.fillStyle = color("ink");
   context.fillText(name, x, heightOf(share, plot));
   context.textAlign = "start";
 }

@@ -15,7 +15,7 @@ export interface Budget {
   steps: number;
 }
 
-interface Neighbour {
+interface Neighbor {
   readonly to: number;
   readonly why: number;
 }
@@ -23,7 +23,7 @@ interface Neighbour {
 /** The part of a graph that is searched. */
 interface Field {
   readonly order: readonly number[];
-  readonly out: ReadonlyMap<number, readonly Neighbour[]>;
+  readonly out: ReadonlyMap<number, readonly Neighbor[]>;
 }
 
 /** A path, by its last vertex and how it came there. */
@@ -131,7 +131,7 @@ function withoutTail(
   budget: Budget,
 ): number[] | undefined {
   const members = new Set(loop);
-  const out = new Map<number, readonly Neighbour[]>();
+  const out = new Map<number, readonly Neighbor[]>();
   for (const vertex of loop) {
     const inside = (field.out.get(vertex) ?? []).filter(({ to }) => members.has(to));
     out.set(
@@ -148,7 +148,7 @@ function withoutTail(
 }
 
 /** Adds to `longer` the ways to take this edge: for an anti-dependency, for what is required, or at all. */
-function extend(path: Path, { to, why }: Neighbour, kind: CycleKind, longer: Path[]): void {
+function extend(path: Path, { to, why }: Neighbor, kind: CycleKind, longer: Path[]): void {
   const { open, owed, rule } = path;
   const antiDependency = owed > 0 || rule === "one" || rule === "apart" ? RW : 0;
   let wanted = 0;
@@ -190,9 +190,9 @@ function fieldOf(
   mask: number,
 ): Field {
   const touched = new Set<number>();
-  const out = new Map<number, readonly Neighbour[]>();
+  const out = new Map<number, readonly Neighbor[]>();
   for (const vertex of vertices) {
-    const next: Neighbour[] = [];
+    const next: Neighbor[] = [];
     for (let e = graph.start[vertex]!; e < graph.start[vertex + 1]!; e++) {
       const why = graph.why[e]! & mask;
       if (why === 0) continue;

@@ -88,12 +88,12 @@ export class Edges {
     }
   }
 
-  #row(targets: readonly number[], neighbour: 1 | -1): number {
+  #row(targets: readonly number[], neighbor: 1 | -1): number {
     const first = this.#vertices + this.#hubs;
     this.#hubs += targets.length;
     for (const [at, target] of targets.entries()) {
       this.add(first + at, target, HUB);
-      const next = at + neighbour;
+      const next = at + neighbor;
       if (next >= 0 && next < targets.length) this.add(first + at, first + next, HUB);
     }
     return first;

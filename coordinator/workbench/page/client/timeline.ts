@@ -71,9 +71,9 @@ export function drawTimeline(
   marked: ReadonlySet<Bar>,
   sheet: Sheet,
 ): void {
-  const { context, width, view, colour } = sheet;
+  const { context, width, view, color } = sheet;
   drawTimes(sheet, faults);
-  context.fillStyle = colour("ink");
+  context.fillStyle = color("ink");
   for (const [i, clients] of rows.entries()) {
     const more = clients.length > 1 ? ` +${clients.length - 1}` : "";
     context.fillText(`${clients[0]}${more}`, 4, TOP + (i + 0.5) * ROW, LEFT - 10);
@@ -84,18 +84,18 @@ export function drawTimeline(
     const from = Math.max(LEFT, xOf(bar.fromS, sheet));
     const barWidth = Math.max(BAR_PIXELS, Math.min(width, xOf(bar.toS, sheet)) - from);
     const y = TOP + bar.row * ROW + 2;
-    context.fillStyle = colour(type);
+    context.fillStyle = color(type);
     // What never ended fades: only its beginning is known.
     context.globalAlpha = completedUs < 0 ? 0.35 : 1;
     context.fillRect(from, y, barWidth, ROW - 4);
     context.globalAlpha = 1;
     if (marked.has(bar)) {
-      context.strokeStyle = colour("accent");
+      context.strokeStyle = color("accent");
       context.lineWidth = 2;
       context.strokeRect(from, y, barWidth, ROW - 4);
     }
     if (barWidth < TEXT_PIXELS) continue;
-    context.fillStyle = colour("on-bar");
+    context.fillStyle = color("on-bar");
     context.fillText(`${f} ${value || argument}`.slice(0, 80), from + 3, y + 6.5, barWidth - 6);
   }
 }

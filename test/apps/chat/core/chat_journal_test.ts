@@ -7,7 +7,7 @@ import { expect, it } from "vitest";
 
 import { ChatJournal, readJournal } from "../../../../apps/chat/core/chat_journal.ts";
 import type { ChatEvent } from "../../../../apps/chat/core/event.ts";
-import { freshFolder } from "../../../support/hearsay.ts";
+import { tempDirectory } from "../../../support/hearsay.ts";
 
 /** Written by the first version. It stays as it is: a new form gets a new folder beside it. */
 const FIRST = join(import.meta.dirname, "golden/first");
@@ -31,42 +31,42 @@ const EVENTS: readonly ChatEvent[] = [
   { kind: "left", ...bob, seq: 3, seen: {}, signature: "" },
 ];
 
-async function write(folder: string): Promise<void> {
-  const journal = await ChatJournal.open(folder);
+async function write(directory: string): Promise<void> {
+  const journal = await ChatJournal.open(directory);
   for (const event of EVENTS) journal.append(event);
   await journal.close();
 }
 
 it("gives the next process all events, in the same order", async () => {
-  const folder = freshFolder();
-  await write(folder);
-  const journal = await ChatJournal.open(folder);
+  const directory = tempDirectory();
+  await write(directory);
+  const journal = await ChatJournal.open(directory);
   expect([...journal.events]).toEqual(EVENTS);
   // While it is in use.
-  expect([...readJournal(folder)]).toEqual(EVENTS);
+  expect([...readJournal(directory)]).toEqual(EVENTS);
   await journal.close();
 });
 
 it("reads what the first version has written, and goes on with it", async () => {
-  const folder = freshFolder();
-  cpSync(FIRST, folder, { recursive: true });
-  expect([...readJournal(folder)]).toEqual(EVENTS);
-  await write(folder);
-  expect([...readJournal(folder)]).toEqual([...EVENTS, ...EVENTS]);
+  const directory = tempDirectory();
+  cpSync(FIRST, directory, { recursive: true });
+  expect([...readJournal(directory)]).toEqual(EVENTS);
+  await write(directory);
+  expect([...readJournal(directory)]).toEqual([...EVENTS, ...EVENTS]);
 });
 
 it("writes what the first version can read", async () => {
-  const folder = freshFolder();
-  await write(folder);
+  const directory = tempDirectory();
+  await write(directory);
   // The first version discards the 8-byte trailer as a torn tail.
-  expect(readFileSync(join(folder, "chat")).subarray(0, -8)).toEqual(
+  expect(readFileSync(join(directory, "chat")).subarray(0, -8)).toEqual(
     readFileSync(join(FIRST, "chat")),
   );
 });
 
 it("says so when there is no journal", () => {
-  const folder = freshFolder();
-  expect(() => [...readJournal(folder)]).toThrow(
-    `cannot read ${folder} because it must be the folder of a chat: it has no file "chat"`,
+  const directory = tempDirectory();
+  expect(() => [...readJournal(directory)]).toThrow(
+    `cannot read ${directory} because it must be the folder of a chat: it has no file "chat"`,
   );
 });

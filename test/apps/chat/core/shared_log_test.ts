@@ -7,11 +7,11 @@ import { decide } from "../../../../apps/chat/core/decide.ts";
 import { type ChatEvent, eventKey, type Message } from "../../../../apps/chat/core/event.ts";
 import { Identity, isGenuine } from "../../../../apps/chat/core/identity.ts";
 import { SharedLog } from "../../../../apps/chat/core/shared_log.ts";
-import { lifeName } from "../../../../robots/crdt/lives.ts";
+import { generationName } from "../../../../robots/crdt/lives.ts";
 import { Mesh } from "../../../../robots/mesh/mesh.ts";
 
 function said(text: string, by: Identity, signer = by): ChatEvent {
-  const author = lifeName({ id: by.id, life: 1 });
+  const author = generationName({ id: by.id, generation: 1 });
   const situation = { author, seq: 0, name: "x", seen: {}, latestMs: 0, nowMs: 1, wallMs: 1 };
   const decision = decide({ kind: "say", text }, situation);
   if (decision.kind === "refused") throw new Error(decision.reason);

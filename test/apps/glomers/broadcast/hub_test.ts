@@ -150,7 +150,7 @@ describe("broadcast by a hub", () => {
     node.hear({ type: "broadcast", msg_id: 1, message: 1 });
     await node.pass(0);
     expect(node.bodies()).toMatchObject([{ type: "broadcast_ok" }, { type: "gather" }]);
-    node.hear({ type: "scatter", life: "a", number: 1, news: [], got: [[0, 250]] }, "n0");
+    node.hear({ type: "scatter", generation: "a", number: 1, news: [], got: [[0, 250]] }, "n0");
     node.hear({ type: "broadcast", msg_id: 2, message: 2 });
     node.bodies();
     await node.pass(249 - slackMs);
@@ -187,9 +187,9 @@ describe("broadcast by a hub", () => {
     { type: "gather" },
     { type: "gather", batches: 1, news: [] },
     { type: "gather", batches: [1], news: "x" },
-    { type: "scatter", life: "a", number: 1, got: [] },
-    { type: "scatter", life: "a", number: 1, news: [1], got: [7] },
-    { type: "got", life: "a", number: 1 },
+    { type: "scatter", generation: "a", number: 1, got: [] },
+    { type: "scatter", generation: "a", number: 1, news: [1], got: [7] },
+    { type: "got", generation: "a", number: 1 },
     { type: "repair", state: "?" },
     { type: "repair", state: "?", bytes: [5] },
   ])("lives on when a peer says %j", async (body) => {

@@ -14,7 +14,7 @@ import { nodes } from "../../../workbench/parts/trial.ts";
 import { HandDriven, turn } from "../../../robots/node/fixture.ts";
 
 /** A life of the first of two nodes, with what the lives before have left on the disk. */
-function life(disk: MemoryDisk): { lanes: LaneLog; journal: LaneJournal } {
+function generation(disk: MemoryDisk): { lanes: LaneLog; journal: LaneJournal } {
   const lanes = new LaneLog(2, 0, true);
   return { lanes, journal: new LaneJournal(disk, lanes) };
 }
@@ -27,7 +27,7 @@ function entriesOf(lanes: LaneLog): unknown[] {
 /** Two entries of its own and one of the other are saved; another of each is not. */
 function onceSaved(): { disk: MemoryDisk; saved: unknown } {
   const disk = new MemoryDisk();
-  const { lanes, journal } = life(disk);
+  const { lanes, journal } = generation(disk);
   lanes.complete(false);
   const other = new LaneLog(2, 1, true);
   other.complete(false);
@@ -46,7 +46,7 @@ function onceSaved(): { disk: MemoryDisk; saved: unknown } {
 describe("a journal of lanes", () => {
   it("gives the next life what was saved, and no offset of it again", () => {
     const { disk, saved } = onceSaved();
-    const { lanes } = life(disk);
+    const { lanes } = generation(disk);
     expect(entriesOf(lanes)).toEqual(saved);
     lanes.hold(2);
     expect(lanes.logs.committed("a")).toBe(2);
@@ -57,7 +57,7 @@ describe("a journal of lanes", () => {
   it("writes each entry once, in whatever life", () => {
     const { disk } = onceSaved();
     for (let n = 0; n < 3; n++) {
-      const { lanes, journal } = life(disk);
+      const { lanes, journal } = generation(disk);
       journal.save();
       lanes.complete(false);
       lanes.send("a", n);

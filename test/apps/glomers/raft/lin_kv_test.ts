@@ -134,12 +134,12 @@ describe("a node", () => {
     const append = { type: "raft_append", term: 1, prevIndex: 0, prevTerm: 0, entries: [] };
     node.hear({ ...append, round: 1, commit: 0 }, "n2");
     node.hear({ type: "read", msg_id: 8, key: 1 });
-    for (const [life, answers] of [
+    for (const [generation, answers] of [
       [0, 0],
       [1, 1],
     ]) {
       node.bodies();
-      node.hear({ type: "raft_readable", life, numbers: [1], index: 0 }, "n2");
+      node.hear({ type: "raft_readable", generation, numbers: [1], index: 0 }, "n2");
       await turn();
       expect(node.bodies()).toHaveLength(answers!);
     }

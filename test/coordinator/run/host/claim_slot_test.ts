@@ -46,7 +46,7 @@ describe("takeAnyPlace()", () => {
   test("takes the first place that nobody runs", async () => {
     const made = await makeRun({ robots: 3 });
     await made.leases.acquire(r1, "there/1");
-    expect(await claimAnySlot(seeker(made))).toEqual({ robot: r2, lastBoot: 0 });
+    expect(await claimAnySlot(seeker(made))).toEqual({ robot: r2, lastGeneration: 0 });
     expect((await made.leases.holders([r2])).get(r2)).toBe(`here/${process.pid}`);
   });
 
@@ -101,7 +101,7 @@ describe("takeAnyPlace()", () => {
       [r2, "there/2"],
     ]);
     const place = await withLiving(made, living, () => claimAnySlot(seeker(made)));
-    expect(place).toEqual({ robot: r3, lastBoot: 0 });
+    expect(place).toEqual({ robot: r3, lastGeneration: 0 });
   });
 
   test("gives two who join at once two new places", async () => {
@@ -115,14 +115,14 @@ describe("takeAnyPlace()", () => {
 
   test("leaves a robot alone whose restart budget is spent", async () => {
     const made = await makeRun({ robots: 2 });
-    const entry = { host: "there", pid: 1, boot: 101, state: "failed" as const };
+    const entry = { host: "there", pid: 1, generation: 101, state: "failed" as const };
     await made.store.setRoster(r1, entry);
     expect((await claimAnySlot(seeker(made))).robot).toBe(r2);
     const place = await withLiving(made, new Map([[r2, `here/${process.pid}`]]), () =>
       claimAnySlot(seeker(made, process.pid, "box-a")),
     );
     expect(place.robot).toBe(r3);
-    expect(await claimSlot(seeker(made), r1)).toEqual({ robot: r1, lastBoot: 101 });
+    expect(await claimSlot(seeker(made), r1)).toEqual({ robot: r1, lastGeneration: 101 });
   });
 });
 

@@ -7,7 +7,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { Host } from "../../../../coordinator/run/host/host.ts";
 import { makeLogger } from "../../../../robots/platform/logger.ts";
 import { eventually } from "../../../support/eventually.ts";
-import { freshFolder } from "../../../support/hearsay.ts";
+import { tempDirectory } from "../../../support/hearsay.ts";
 import { redisUrl } from "../../../support/redis.ts";
 import { makeRun, r1, r2 } from "../../../cli/fixture.ts";
 
@@ -16,13 +16,13 @@ const LONG_MS = 3_600_000;
 async function fixture() {
   const { run, store, leases } = await makeRun({ config: { quietMs: LONG_MS } });
   const logger = makeLogger("silent");
-  const options = { redisUrl, run, name: "here", capacity: 2, dir: freshFolder(), logger };
+  const options = { redisUrl, run, name: "here", capacity: 2, dir: tempDirectory(), logger };
   const host = new Host({ ...options, logLevel: "silent" });
   onTestFinished(() => host.close());
   await host.start();
-  const isIn = (robot: typeof r1, state: string, boot: number) => async () => {
+  const isIn = (robot: typeof r1, state: string, generation: number) => async () => {
     const entry = await store.rosterEntry(robot);
-    return entry?.state === state && entry.boot === boot;
+    return entry?.state === state && entry.generation === generation;
   };
   for (const robot of [r1, r2]) await eventually(isIn(robot, "running", 1));
   return { host, store, leases, isIn };

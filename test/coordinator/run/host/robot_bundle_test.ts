@@ -17,8 +17,8 @@ let root: string;
 
 beforeEach(async () => {
   root = await mkdtemp(join(tmpdir(), "hearsay-bundle-"));
-  for (const folder of ["robots", "proto/gen"]) {
-    await mkdir(join(root, folder), { recursive: true });
+  for (const directory of ["robots", "proto/gen"]) {
+    await mkdir(join(root, directory), { recursive: true });
   }
   await source("robots/word.ts", `export const word: string = "first";`);
   await source("proto/gen/wire.js", `export const wire = "wire";`);
@@ -117,9 +117,9 @@ describe("there is no bundle, and the next attempt may have one,", () => {
 describe("this project", () => {
   test("has robots that can be bundled, and starts them from the bundle once it is there", async () => {
     // The copy has its own `.cache`, whatever other tests do to that of the project.
-    for (const folder of ["robots", "proto/gen"]) {
-      await rm(join(root, folder), { recursive: true });
-      await symlink(join(ROOT, folder), join(root, folder));
+    for (const directory of ["robots", "proto/gen"]) {
+      await rm(join(root, directory), { recursive: true });
+      await symlink(join(ROOT, directory), join(root, directory));
     }
     await symlink(join(ROOT, "node_modules"), join(root, "node_modules"));
     const bundle = new RobotBundle(root);

@@ -18,7 +18,7 @@ import { makeRun } from "../../../cli/fixture.ts";
 
 const R1 = robotId("r1");
 const R2 = robotId("r2");
-const ENTRY = { host: "h", pid: 1, boot: 1, state: "running" } as const;
+const ENTRY = { host: "h", pid: 1, generation: 1, state: "running" } as const;
 
 /** A nemesis of a run whose two robots live, with every order that it gives. */
 async function fixture(...rules: Rule[]) {
@@ -102,7 +102,7 @@ test("a store that forgets its claim begins a new epoch, and one without a claim
   await sleep(300);
   expect(nemesis.forgotClaims).toBe(0);
   expect((await store.describe())!.epoch).toBe(epoch);
-  await claimWinner(store.redis, store.keys, { claimant: R1, boot: 1, digest: "d" });
+  await claimWinner(store.redis, store.keys, { claimant: R1, generation: 1, digest: "d" });
   await eventually(() => nemesis.forgotClaims === 1);
   expect(await store.redis.exists(store.keys.winner)).toBe(0);
   expect((await store.describe())!.epoch).toBeUndefined();
@@ -114,15 +114,15 @@ test("a crash loop ends as many lives as it says, soon after each begins", async
   const rule: Rule = { kind: "crash-loop", times: 2, downMs: 40, robots: [R1] };
   const { orders, nemesis, store } = await fixture(rule);
   await eventually(() => orders.length === 1);
-  for (const boot of [2, 3, 4]) {
-    await store.setRoster(R1, { ...ENTRY, boot });
+  for (const generation of [2, 3, 4]) {
+    await store.setRoster(R1, { ...ENTRY, generation });
     // A report that comes twice is of one life.
-    for (let i = 0; i < 2; i++) nemesis.heard({ kind: "started", robot: R1, boot });
-    nemesis.heard({ kind: "started", robot: R2, boot });
-    if (boot < 4) await eventually(() => orders.length >= boot);
+    for (let i = 0; i < 2; i++) nemesis.heard({ kind: "started", robot: R1, generation });
+    nemesis.heard({ kind: "started", robot: R2, generation });
+    if (generation < 4) await eventually(() => orders.length >= generation);
     // No loop lets anybody live for longer than this.
     await sleep(200);
-    expect(orders).toHaveLength(Math.min(boot, 3));
+    expect(orders).toHaveLength(Math.min(generation, 3));
   }
   expect(new Set(orders.map(({ robot }) => robot))).toEqual(new Set([R1]));
 });

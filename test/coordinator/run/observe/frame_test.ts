@@ -32,7 +32,7 @@ const BUSY = viewOf({
     { kind: "sent", robot: "r1", count: 1234 },
     { kind: "received", robot: "r2", count: 1000 },
     { kind: "lost", robot: "r1", count: 234, reason: "lose 30 % of messages" },
-    { kind: "restarted", robot: "r2", boot: 1, count: 2 },
+    { kind: "restarted", robot: "r2", generation: 1, count: 2 },
     { kind: "winner", robot: "r1" },
   ],
   rules: ["lose 30 % of messages", "delay all messages by 5 ms"],

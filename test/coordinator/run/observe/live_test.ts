@@ -5,7 +5,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { freshFolder, onSharedRedis } from "../../../support/hearsay.ts";
+import { tempDirectory, onSharedRedis } from "../../../support/hearsay.ts";
 import { eventually } from "../../../support/eventually.ts";
 import {
   inTerminal,
@@ -54,7 +54,7 @@ const LINES = [
 describe.skipIf(noPseudoTerminal())(`hearsay run on a terminal (${noPseudoTerminal()})`, () => {
   test("draws whole lines in place, keeps logs out of them and ends with the result", async () => {
     const run = freshRun();
-    const dir = freshFolder();
+    const dir = tempDirectory();
     const args = ["--robots", "5", "--quiet-ms", "500", "--kill-every-ms", "400", "--seed", "s"];
     const terminal = start([...onSharedRedis(run, dir), ...args, "--log-level", "debug"]);
     expect(await terminal.ended).toBe(0);
@@ -84,7 +84,7 @@ describe.skipIf(noPseudoTerminal())(`hearsay run on a terminal (${noPseudoTermin
   });
 
   test("gives the cursor back on Ctrl-C", async () => {
-    const dir = freshFolder();
+    const dir = tempDirectory();
     const run = freshRun();
     const terminal = start([...onSharedRedis(run, dir), "--robots", "2", "--quiet-ms", "60000"]);
     await eventually(() => printed(terminal).includes("2 of 2 robots"));
@@ -100,7 +100,7 @@ describe.skipIf(noPseudoTerminal())(`hearsay run on a terminal (${noPseudoTermin
 
   test("draws nothing with --no-live, and logs to the terminal", async () => {
     const run = freshRun();
-    const dir = freshFolder();
+    const dir = tempDirectory();
     const args = ["--robots", "2", "--quiet-ms", "100", "--no-live"];
     const terminal = start([...onSharedRedis(run, dir), ...args]);
     expect(await terminal.ended).toBe(0);

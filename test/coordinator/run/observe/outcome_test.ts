@@ -8,14 +8,14 @@ import { outcomeLines } from "../../../../coordinator/run/observe/outcome.ts";
 import type { RunOutcome } from "../../../../coordinator/run/observe/run_view.ts";
 import type { RunResult } from "../../../../coordinator/run/observe/run_result.ts";
 
-const FOLDER = join(process.cwd(), "runs", "demo");
+const DIRECTORY = join(process.cwd(), "runs", "demo");
 
 const RESULT: RunResult = {
   run: "demo",
   seed: "5eed",
   robots: 10,
   winner: "r7",
-  file: join(FOLDER, "secret.txt"),
+  file: join(DIRECTORY, "secret.txt"),
   bytes: 1448,
   sha256: "ab".repeat(32),
   elapsedMs: 2345,
@@ -38,7 +38,7 @@ const RESULT: RunResult = {
 };
 
 function draw(outcome: Partial<RunOutcome>, glyphs = UNICODE): string[] {
-  const whole = { result: RESULT, problems: [], neverFired: [], folder: FOLDER, ...outcome };
+  const whole = { result: RESULT, problems: [], neverFired: [], directory: DIRECTORY, ...outcome };
   return outcomeLines(whole, 2999.6, glyphs).map((line) => line.map(({ text }) => text).join(""));
 }
 

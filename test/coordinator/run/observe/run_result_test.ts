@@ -45,7 +45,15 @@ test("a run with one claim and the right file has no problem", () => {
 
 test("says who won, with what, and when", () => {
   const robots = ["r1", "r2"].map((robot, i): HearsayEvent => {
-    return { kind: "converged", robot, boot: 1, count: 1, known: 9, total: 9, atMs: 1200 + i };
+    return {
+      kind: "converged",
+      robot,
+      generation: 1,
+      count: 1,
+      known: 9,
+      total: 9,
+      atMs: 1200 + i,
+    };
   });
   expect(resultOf(ending([...robots, claim, written]))).toMatchObject({
     run: "x",

@@ -55,10 +55,15 @@ describe("RunTally", () => {
   test("a robot's new life begins with nothing, and its old one says no more", () => {
     const tally = tallyOf(
       merged("r1", 20, 20),
-      { kind: "restarted", robot: "r1", boot: 2, host: "other" },
-      merged("r1", 20, 20, { boot: 1 }),
+      { kind: "restarted", robot: "r1", generation: 2, host: "other" },
+      merged("r1", 20, 20, { generation: 1 }),
     );
-    expect(tally.robots.get("r1")).toMatchObject({ boot: 2, known: 0, restarts: 1, host: "other" });
+    expect(tally.robots.get("r1")).toMatchObject({
+      generation: 2,
+      known: 0,
+      restarts: 1,
+      host: "other",
+    });
     expect(tally.complete).toBe(0);
   });
 
@@ -73,17 +78,17 @@ describe("RunTally", () => {
   test("knows what keeps a robot from winning, until it goes on or dies", () => {
     const hindered = { kind: "hindered", robot: "r1", reason: "cannot claim" } as const;
     const hindrance = (...events: HearsayEvent[]): string | undefined =>
-      tallyOf({ ...hindered, boot: 1 }, ...events).robots.get("r1")?.hindrance;
-    const first = merged("r1", 20, 20, { boot: 1 });
-    expect(tallyOf(first, { ...hindered, boot: 1 }).robots.get("r1")?.hindrance).toBe(
+      tallyOf({ ...hindered, generation: 1 }, ...events).robots.get("r1")?.hindrance;
+    const first = merged("r1", 20, 20, { generation: 1 });
+    expect(tallyOf(first, { ...hindered, generation: 1 }).robots.get("r1")?.hindrance).toBe(
       "cannot claim",
     );
-    expect(hindrance({ kind: "ticked", robot: "r1", boot: 1 })).toBe("cannot claim");
-    expect(hindrance({ kind: "winner", robot: "r1", boot: 1 })).toBe("");
-    expect(hindrance({ kind: "written", robot: "r1", boot: 1, file: {} })).toBe("");
-    expect(hindrance({ kind: "restarted", robot: "r1", boot: 2 })).toBe("");
-    const late = { ...hindered, boot: 1 };
-    expect(hindrance({ kind: "restarted", robot: "r1", boot: 2 }, late)).toBe("");
+    expect(hindrance({ kind: "ticked", robot: "r1", generation: 1 })).toBe("cannot claim");
+    expect(hindrance({ kind: "winner", robot: "r1", generation: 1 })).toBe("");
+    expect(hindrance({ kind: "written", robot: "r1", generation: 1, file: {} })).toBe("");
+    expect(hindrance({ kind: "restarted", robot: "r1", generation: 2 })).toBe("");
+    const late = { ...hindered, generation: 1 };
+    expect(hindrance({ kind: "restarted", robot: "r1", generation: 2 }, late)).toBe("");
   });
 
   test("knows the winner and its file", () => {

@@ -25,7 +25,7 @@ function setUp(columns = 80, rows = 24) {
     },
   };
   const signals = new FakeProcess();
-  const view = new TerminalView(terminal, { glyphs: UNICODE, colour: true, signals });
+  const view = new TerminalView(terminal, { glyphs: UNICODE, color: true, signals });
   return { screen, writes, terminal, signals, view };
 }
 

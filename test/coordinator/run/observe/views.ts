@@ -72,7 +72,7 @@ export function merged(
   return {
     kind: "merged",
     robot,
-    boot: 1,
+    generation: 1,
     host: "vm",
     known,
     total,

@@ -22,32 +22,32 @@ const NO_PATH = { PATH: "/nonexistent" };
 
 /** Looks for a Redis, by default where there is none, and stops it when the test finishes. */
 async function find(options: Partial<FindOptions>): Promise<FoundRedis> {
-  const folder = options.cacheDir ?? (await temporaryFolder());
+  const directory = options.cacheDir ?? (await temporaryDirectory());
   const found = await findRedis({
     env: NO_PATH,
     log: () => {},
     localUrl: "redis://127.0.0.1:1",
     ...options,
-    cacheDir: folder,
+    cacheDir: directory,
   });
   onTestFinished(found.stop);
   return found;
 }
 
-async function temporaryFolder(): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), "hearsay-test-"));
-  onTestFinished(() => rm(folder, { recursive: true, force: true }));
-  return folder;
+async function temporaryDirectory(): Promise<string> {
+  const directory = await mkdtemp(join(tmpdir(), "hearsay-test-"));
+  onTestFinished(() => rm(directory, { recursive: true, force: true }));
+  return directory;
 }
 
 /** A folder with a program `name` that runs the real server. */
-async function folderWithServer(name: string): Promise<string> {
-  const folder = await temporaryFolder();
+async function directoryWithServer(name: string): Promise<string> {
+  const directory = await temporaryDirectory();
   const { path, libraryPath = "" } = redisBinary();
   const script = `#!/bin/sh\nLD_LIBRARY_PATH="${libraryPath}" exec "${path}" "$@"\n`;
-  await writeFile(join(folder, name), script);
-  await chmod(join(folder, name), 0o755);
-  return folder;
+  await writeFile(join(directory, name), script);
+  await chmod(join(directory, name), 0o755);
+  return directory;
 }
 
 describe("findRedis with a named Redis", () => {
@@ -59,7 +59,7 @@ describe("findRedis with a named Redis", () => {
   });
 
   it("never falls back in silence", async () => {
-    const env = { PATH: await folderWithServer("redis-server") };
+    const env = { PATH: await directoryWithServer("redis-server") };
     const error: unknown = await find({ env, url: NOWHERE }).catch((caught: unknown) => caught);
     expect(error).toBeInstanceOf(UserError);
     expect((error as UserError).message).toMatch(
@@ -99,7 +99,7 @@ describe("findRedis with one on this machine", () => {
 
   it("leaves it alone with HEARSAY_REDIS_PRIVATE=1", async () => {
     const { url } = await startRedis();
-    const env = { PATH: await folderWithServer("redis-server"), HEARSAY_REDIS_PRIVATE: "1" };
+    const env = { PATH: await directoryWithServer("redis-server"), HEARSAY_REDIS_PRIVATE: "1" };
     const found = await find({ localUrl: url, env });
     expect(found.private).toBe(true);
     expect(found.url).not.toBe(url);
@@ -107,7 +107,7 @@ describe("findRedis with one on this machine", () => {
 
   it("goes on when it asks for a password", async () => {
     const { port } = await startRedis({ password: "hunter2" });
-    const env = { PATH: await folderWithServer("redis-server") };
+    const env = { PATH: await directoryWithServer("redis-server") };
     const found = await find({ localUrl: `redis://127.0.0.1:${port}`, env });
     expect(found.private).toBe(true);
   });
@@ -115,11 +115,11 @@ describe("findRedis with one on this machine", () => {
 
 describe("findRedis with none running", () => {
   it.each(["redis-server", "valkey-server"])("starts a %s of PATH", async (name) => {
-    const folder = await folderWithServer(name);
-    const found = await find({ env: { PATH: `/nonexistent:${folder}` } });
+    const directory = await directoryWithServer(name);
+    const found = await find({ env: { PATH: `/nonexistent:${directory}` } });
     const { port } = new URL(found.url);
     expect(found.source).toMatch(
-      new RegExp(`^private Redis [\\d.]+ on port ${port} \\(${join(folder, name)}\\)$`),
+      new RegExp(`^private Redis [\\d.]+ on port ${port} \\(${join(directory, name)}\\)$`),
     );
     expect(found).toMatchObject({ private: true, warnings: [], info: { hz: 100 } });
     await found.stop();
@@ -128,8 +128,8 @@ describe("findRedis with none running", () => {
 
   it("prefers Valkey", async () => {
     const [redis, valkey] = [
-      await folderWithServer("redis-server"),
-      await folderWithServer("valkey-server"),
+      await directoryWithServer("redis-server"),
+      await directoryWithServer("valkey-server"),
     ];
     expect(redisOnPath({ PATH: `${redis}:${valkey}` })?.path).toBe(join(valkey, "valkey-server"));
   });
@@ -140,12 +140,12 @@ describe("findRedis with none running", () => {
   });
 
   it("says in one line what it tried and what to do", async () => {
-    const folder = await temporaryFolder();
-    await mkdir(join(folder, "redis/usr/bin"), { recursive: true });
-    const broken = join(folder, "redis/usr/bin/redis-server");
+    const directory = await temporaryDirectory();
+    await mkdir(join(directory, "redis/usr/bin"), { recursive: true });
+    const broken = join(directory, "redis/usr/bin/redis-server");
     await writeFile(broken, "#!/bin/sh\necho cannot open shared object file\nexit 127\n");
     await chmod(broken, 0o755);
-    const error: unknown = await find({ cacheDir: folder }).catch((caught: unknown) => caught);
+    const error: unknown = await find({ cacheDir: directory }).catch((caught: unknown) => caught);
     expect(error).toBeInstanceOf(UserError);
     const { message, exitCode } = error as UserError;
     expect(exitCode).toBe(1);
@@ -168,10 +168,10 @@ describe("findRedis with none running", () => {
     ["linux", "dnf", "sudo dnf install valkey"],
     ["linux", "apk", "sudo apk add valkey"],
   ] as const)("advises %s with %s", async (platform, manager, command) => {
-    const folder = await temporaryFolder();
-    await writeFile(join(folder, manager), "");
-    await chmod(join(folder, manager), 0o755);
-    expect(noRedis(["a: b"], { PATH: folder }, platform)).toContain(command);
+    const directory = await temporaryDirectory();
+    await writeFile(join(directory, manager), "");
+    await chmod(join(directory, manager), 0o755);
+    expect(noRedis(["a: b"], { PATH: directory }, platform)).toContain(command);
   });
 });
 
@@ -179,29 +179,31 @@ describe("unpackRedis", () => {
   it("gives a server that runs, also to two who ask at once, and replaces a broken one", async (context) => {
     if (!hasApt()) context.skip("needs apt-get, and this is no Debian");
     if (!(await reaches("deb.debian.org", 80))) context.skip("needs Debian's archive");
-    const folder = await temporaryFolder();
-    await mkdir(join(folder, "redis/usr/bin"), { recursive: true });
-    await writeFile(join(folder, "redis/usr/bin/redis-server"), "half a server", { mode: 0o755 });
+    const directory = await temporaryDirectory();
+    await mkdir(join(directory, "redis/usr/bin"), { recursive: true });
+    await writeFile(join(directory, "redis/usr/bin/redis-server"), "half a server", {
+      mode: 0o755,
+    });
     const lines: string[] = [];
     const both = await Promise.all([
-      unpackRedis(folder, (line) => lines.push(line)),
-      unpackRedis(folder, (line) => lines.push(line)),
+      unpackRedis(directory, (line) => lines.push(line)),
+      unpackRedis(directory, (line) => lines.push(line)),
     ]);
     expect(lines).toHaveLength(2);
     for (const binary of both) {
-      expect(binary).toEqual(cachedRedis(folder));
+      expect(binary).toEqual(cachedRedis(directory));
       expect(await versionOf(binary)).toMatch(/^\d+\.\d+/);
     }
-    expect(await readdir(folder)).toEqual(["redis"]);
+    expect(await readdir(directory)).toEqual(["redis"]);
   });
 
   it("leaves nothing half-done when the archive cannot be reached", async (context) => {
     if (!hasApt()) context.skip("needs apt-get, and this is no Debian");
-    const folder = await temporaryFolder();
+    const directory = await temporaryDirectory();
     const proxy = "http://127.0.0.1:1";
     const env = { ...process.env, http_proxy: proxy, https_proxy: proxy };
-    await expect(unpackRedis(folder, () => {}, env)).rejects.toThrow(/^apt-get failed: .+$/);
-    expect(await readdir(folder)).toEqual([]);
+    await expect(unpackRedis(directory, () => {}, env)).rejects.toThrow(/^apt-get failed: .+$/);
+    expect(await readdir(directory)).toEqual([]);
   });
 });
 

@@ -28,17 +28,17 @@ async function client(url: string): Promise<Redis> {
   return redis;
 }
 
-async function temporaryFolder(): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), "hearsay-test-"));
-  onTestFinished(() => rm(folder, { recursive: true, force: true }));
-  return folder;
+async function temporaryDirectory(): Promise<string> {
+  const directory = await mkdtemp(join(tmpdir(), "hearsay-test-"));
+  onTestFinished(() => rm(directory, { recursive: true, force: true }));
+  return directory;
 }
 
 /** The server's folder, which the guard's command line names, too. */
-async function folderOf(redis: Redis): Promise<string> {
-  const [, folder] = await redis.config("GET", "dir");
-  expect(folder).toContain("hearsay-redis-");
-  return folder!;
+async function directoryOf(redis: Redis): Promise<string> {
+  const [, directory] = await redis.config("GET", "dir");
+  expect(directory).toContain("hearsay-redis-");
+  return directory!;
 }
 
 /** The processes whose command line names `text`. */
@@ -97,17 +97,17 @@ describe("startPrivateServer", () => {
 
   it("tries another port when an ephemeral one is snatched away", async () => {
     const binary = redisBinary();
-    const folder = await temporaryFolder();
-    const path = join(folder, "redis-server");
+    const directory = await temporaryDirectory();
+    const path = join(directory, "redis-server");
     const failsOnce = `#!/bin/sh
-if mkdir "${folder}/second" 2>/dev/null; then echo "bind: Address already in use"; exit 1; fi
+if mkdir "${directory}/second" 2>/dev/null; then echo "bind: Address already in use"; exit 1; fi
 exec "${binary.path}" "$@"
 `;
     await writeFile(path, failsOnce);
     await chmod(path, 0o755);
     const server = await startPrivateServer({ ...binary, path });
     onTestFinished(server.stop);
-    expect(existsSync(join(folder, "second"))).toBe(true);
+    expect(existsSync(join(directory, "second"))).toBe(true);
     expect(await (await client(server.url)).ping()).toBe("PONG");
   });
 
@@ -119,7 +119,7 @@ exec "${binary.path}" "$@"
   });
 
   it("forgets everything with a restart on the same port, unless it is to persist", async () => {
-    const persistence = await temporaryFolder();
+    const persistence = await temporaryDirectory();
     for (const options of [{}, { persistence }]) {
       const first = await startRedis(options);
       const { url, port } = first;
@@ -136,13 +136,13 @@ exec "${binary.path}" "$@"
 describe("stop", () => {
   it("leaves no process and no folder, however often it is called", async () => {
     const server = await startRedis();
-    const folder = await folderOf(await client(server.url));
-    expect(processesNaming(folder)).not.toEqual([]);
+    const directory = await directoryOf(await client(server.url));
+    expect(processesNaming(directory)).not.toEqual([]);
     await Promise.all([server.stop(), server.stop()]);
     await server.stop();
     expect(isAlive(server.pid)).toBe(false);
-    expect(existsSync(folder)).toBe(false);
-    expect(processesNaming(folder)).toEqual([]);
+    expect(existsSync(directory)).toBe(false);
+    expect(processesNaming(directory)).toEqual([]);
   });
 
   it("ends a server that is stopped with SIGSTOP", async () => {
@@ -156,14 +156,14 @@ describe("stop", () => {
 
   it("ends a server that does not listen to SIGTERM", async () => {
     const binary = redisBinary();
-    const path = join(await temporaryFolder(), "redis-server");
+    const path = join(await temporaryDirectory(), "redis-server");
     // An ignored signal stays ignored across exec, but Redis sets its own handler: keep the shell.
     const deaf = `#!/bin/sh\ntrap "" TERM\n"${binary.path}" "$@" &\nwhile :; do wait; done\n`;
     await writeFile(path, deaf);
     await chmod(path, 0o755);
     const { spawnGuarded } = await import("../../../../coordinator/run/redis_server/guard.ts");
-    const folder = await temporaryFolder();
-    const guarded = await spawnGuarded({ ...binary, path }, ["--version"], folder);
+    const directory = await temporaryDirectory();
+    const guarded = await spawnGuarded({ ...binary, path }, ["--version"], directory);
     await eventually(() => processesNaming(path).length > 0);
     const beforeMs = performance.now();
     await guarded.stop();
@@ -173,11 +173,11 @@ describe("stop", () => {
 
   it("has nothing left to do when the server has died by itself", async () => {
     const server = await startRedis();
-    const folder = await folderOf(await client(server.url));
+    const directory = await directoryOf(await client(server.url));
     process.kill(server.pid, "SIGKILL");
     await server.exited;
-    expect(existsSync(folder)).toBe(false);
-    expect(processesNaming(folder)).toEqual([]);
+    expect(existsSync(directory)).toBe(false);
+    expect(processesNaming(directory)).toEqual([]);
     await server.stop();
   });
 });
@@ -207,12 +207,12 @@ describe("the guard", () => {
     "ends the server after %s of its owner",
     async (name) => {
       const { owner, pid, url } = await startOwner("wait");
-      const folder = await folderOf(await client(url));
+      const directory = await directoryOf(await client(url));
       expect(isAlive(pid)).toBe(true);
       owner.kill(name);
       await eventually(() => !isAlive(pid));
-      await eventually(() => !existsSync(folder));
-      await eventually(() => processesNaming(folder).length === 0);
+      await eventually(() => !existsSync(directory));
+      await eventually(() => processesNaming(directory).length === 0);
     },
   );
 

@@ -58,7 +58,7 @@ export function simulate(scenario: Scenario, options: SimulateOptions = {}): Sim
     rounds: seed % 100 === 99 ? undefined : seed % 7,
     messages: 3,
     payloads: 2,
-    lives: scenario.robots,
+    generations: scenario.robots,
     fired: scenario.plan.rules.map((_, index) => (index === 0 ? seed % 3 : 0)),
     earlyDone: seed % 2,
     done: scenario.robots,

@@ -21,10 +21,13 @@ const QUIET = { ...PASSED, wantsUpdate: false, offersUpdate: false, summary: und
 
 const SAID: readonly (readonly [object, string])[] = [
   [
-    { kind: "life-began", robot: 0, boot: 2, knows: [0, 3, 4, 5] },
+    { kind: "life-began", robot: 0, generation: 2, knows: [0, 3, 4, 5] },
     "r1 begins life 2 and knows 0,3-5",
   ],
-  [{ kind: "life-began", robot: 1, boot: 1, knows: [] }, "r2 begins life 1 and knows nothing"],
+  [
+    { kind: "life-began", robot: 1, generation: 1, knows: [] },
+    "r2 begins life 1 and knows nothing",
+  ],
   [{ kind: "life-ended", robot: 0, why: "it lost heart" }, "r1 dies: it lost heart"],
   [
     { kind: "life-ended", robot: 0, why: "crash", rule: 0 },

@@ -14,7 +14,7 @@ import {
 } from "../../../../coordinator/simulator/world/scenario.ts";
 import { swarmScenario } from "../../../../coordinator/simulator/world/swarm.ts";
 import { VERSION } from "../../../../robots/platform/version.ts";
-import { freshFolder } from "../../../support/hearsay.ts";
+import { tempDirectory } from "../../../support/hearsay.ts";
 
 const VIOLATION = { checker: "fake", atMs: 1.5, robot: 2, what: "bad" };
 const TRACE = "0123456789abcdef";
@@ -58,11 +58,11 @@ test("ticks left out take a line each", () => {
 });
 
 test("writing makes the last folder of the path, and no more", async () => {
-  const folder = freshFolder();
-  const path = join(folder, "runs", "sim.json");
+  const directory = tempDirectory();
+  const path = join(directory, "runs", "sim.json");
   await writeReplay(path, "text");
   expect(readFileSync(path, "utf8")).toBe("text");
-  await expect(writeReplay(join(folder, "a", "b", "sim.json"), "text")).rejects.toThrow(
+  await expect(writeReplay(join(directory, "a", "b", "sim.json"), "text")).rejects.toThrow(
     /^cannot write the replay file .*ENOENT/,
   );
 });

@@ -73,13 +73,13 @@ describe("adding tallies", () => {
 });
 
 test("adds up what runs had", () => {
-  const { runs, events, messages, payloads, lives, done, earlyDone } = tallyOf([1, 2, 3]);
-  expect({ runs, events, messages, payloads, lives, done, earlyDone }).toEqual({
+  const { runs, events, messages, payloads, generations, done, earlyDone } = tallyOf([1, 2, 3]);
+  expect({ runs, events, messages, payloads, generations, done, earlyDone }).toEqual({
     runs: 3,
     events: 9,
     messages: 9,
     payloads: 6,
-    lives: 30,
+    generations: 30,
     done: 30,
     earlyDone: 2,
   });

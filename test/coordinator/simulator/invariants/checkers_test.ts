@@ -130,7 +130,7 @@ const BREAKS: Record<string, (run: ReturnType<typeof begun>) => void> = {
   monotone: ({ troupe }) => {
     troupe.players[1]!.replica.merge(entriesOf(0), said(0));
   },
-  immutable: ({ troupe, watch }) => watch.lifeEnded(troupe.players[1]!, true, troupe.nowMs),
+  immutable: ({ troupe, watch }) => watch.generationEnded(troupe.players[1]!, true, troupe.nowMs),
   exchange: ({ troupe }) => (troupe.tamper = () => undefined),
   lamport_order: ({ troupe }) => (troupe.tamper = (message) => ({ ...message, lamport: 1 })),
   message_ids: ({ troupe }) =>

@@ -13,7 +13,7 @@ function begun() {
   const checker = new Convergence(truth());
   const robots = [0, 1, 2].map((index) => new Actor(index, ALL));
   for (const robot of robots) {
-    checker.lifeBegan(robot);
+    checker.generationStarted(robot);
     checker.done(robot);
   }
   return { checker, robots };
@@ -28,8 +28,8 @@ test("is content when all live, know all and are done, in whatever order they ar
 test("says what is wrong with whom", () => {
   const { checker, robots } = begun();
   robots[0]!.become(1, 2, 3);
-  checker.lifeEnded(robots[1]!);
-  checker.lifeBegan(robots[2]!);
+  checker.generationEnded(robots[1]!);
+  checker.generationStarted(robots[2]!);
   checker.ended([robots[0]!, robots[2]!], 9);
   expect(checker.violations).toEqual([
     {
@@ -50,7 +50,7 @@ test("names the only one with which something is wrong", () => {
 
 test("does not believe in a dead robot that is shown", () => {
   const { checker, robots } = begun();
-  checker.lifeEnded(robots[1]!);
+  checker.generationEnded(robots[1]!);
   checker.ended(robots, 9);
   expect(linesOf(checker)[0]).toContain(": r2 does not live");
 });

@@ -13,7 +13,7 @@ import { Actor, entriesOf, linesOf, said, setOf, truth } from "./stage.ts";
 function begun(changed: Partial<Truth> = {}, ...shares: number[][]) {
   const checker = new ExchangeModel(truth(changed));
   const robots = [0, 1, 2].map((index) => new Actor(index, shares[index] ?? [1, 2]));
-  for (const robot of robots) checker.lifeBegan(robot);
+  for (const robot of robots) checker.generationStarted(robot);
   return { checker, robots, first: robots[0]! };
 }
 

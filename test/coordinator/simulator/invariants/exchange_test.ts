@@ -13,7 +13,7 @@ import { Actor, entriesOf, linesOf, said, setOf, truth } from "./stage.ts";
 function begun(changed: Partial<Truth> = {}, ...shares: number[][]) {
   const checker = new ExchangeModel(truth(changed));
   const robots = [0, 1, 2].map((index) => new Actor(index, shares[index] ?? [1, 2]));
-  for (const robot of robots) checker.lifeBegan(robot);
+  for (const robot of robots) checker.generationStarted(robot);
   return { checker, robots, first: robots[0]! };
 }
 
@@ -152,7 +152,7 @@ describe("outside a tick and a receipt", () => {
       "after a life that ended in a tick",
       (checker, robot) => {
         checker.ticking(robot);
-        checker.lifeEnded();
+        checker.generationEnded();
       },
     ],
   ])("nobody sends: %s", (_name, act) => {
@@ -173,7 +173,7 @@ describe("outside a tick and a receipt", () => {
 
 test.each<[string, (checker: ExchangeModel, robot: Actor, question: SecretMessage) => void]>([
   ["was taken in", (checker, robot, question) => checker.received(robot, question, 5)],
-  ["ended a life", (checker) => checker.lifeEnded()],
+  ["ended a life", (checker) => checker.generationEnded()],
 ])("a tick is no answer to a message that %s", (_name, end) => {
   const { checker, first } = begun();
   const question = said(1);

@@ -14,7 +14,7 @@ const FORGED = new Uint8Array([1, 2, 3, 4, 5, 6]);
 function begun(...knows: number[]) {
   const checker = new Immutable(truth());
   const robot = new Actor(1, knows);
-  checker.lifeBegan(robot, 0);
+  checker.generationStarted(robot, 0);
   return { checker, robot };
 }
 
@@ -37,9 +37,9 @@ test("is content with true words, also when they are copies of those it knows", 
   brings(checker, robot, [0, 1, 5]);
   checker.receiving(robot, said(0));
   checker.received(robot, said(0), 4);
-  checker.lifeEnded(robot, false, 5);
+  checker.generationEnded(robot, false, 5);
   robot.become(1, 2);
-  checker.lifeBegan(robot, 6);
+  checker.generationStarted(robot, 6);
   checker.ended([robot], 7);
   expect(linesOf(checker)).toEqual([]);
 });
@@ -47,7 +47,7 @@ test("is content with true words, also when they are copies of those it knows", 
 test("is content with a robot that ends over a contradiction", () => {
   const { checker, robot } = begun(1, 2);
   checker.receiving(robot, said(0, { update: [{ index: 2, value: FORGED }] }));
-  checker.lifeEnded(robot, true, 3);
+  checker.generationEnded(robot, true, 3);
   expect(linesOf(checker)).toEqual([]);
 });
 
@@ -55,7 +55,7 @@ test("objects to a share with other bytes", () => {
   const checker = new Immutable(truth());
   const robot = new Actor(1, [4]);
   robot.hold(4, FORGED);
-  checker.lifeBegan(robot, 2);
+  checker.generationStarted(robot, 2);
   expect(checker.violations).toEqual([
     {
       checker: "immutable",
@@ -97,7 +97,7 @@ test.each([
   const { checker, robot } = begun(1);
   takesIn(checker, robot, [], () => {});
   if (update !== undefined) checker.receiving(robot, said(0, { update }));
-  checker.lifeEnded(robot, true, 3);
+  checker.generationEnded(robot, true, 3);
   expect(linesOf(checker)).toEqual([
     "r2 must end over a contradiction only: has ended by itself without one",
   ]);
@@ -106,9 +106,9 @@ test.each([
 test("blames no later end on an earlier contradiction", () => {
   const { checker, robot } = begun(1);
   checker.receiving(robot, said(0, { update: [{ index: 1, value: FORGED }] }));
-  checker.lifeEnded(robot, true, 3);
-  checker.lifeBegan(robot, 4);
-  checker.lifeEnded(robot, true, 5);
+  checker.generationEnded(robot, true, 3);
+  checker.generationStarted(robot, 4);
+  checker.generationEnded(robot, true, 5);
   expect(linesOf(checker)).toHaveLength(1);
 });
 
@@ -150,7 +150,7 @@ test("objects in the end to bytes of a word that is not said to be known", () =>
 
 test("looks in the end only at those that live", () => {
   const { checker, robot } = begun(1, 2);
-  checker.lifeEnded(robot, false, 3);
+  checker.generationEnded(robot, false, 3);
   robot.hold(2, FORGED);
   checker.ended([robot], 9);
   expect(linesOf(checker)).toEqual([]);
@@ -165,7 +165,7 @@ test("objects to a count that is not that of the words", () => {
     }
   })(8);
   robot.learn(1, 2);
-  checker.lifeBegan(robot, 0);
+  checker.generationStarted(robot, 0);
   expect(linesOf(checker)).toEqual(["r2 must count what it knows: counts 5, knows 2"]);
 });
 
@@ -190,6 +190,6 @@ test("does not wait for ever on a set that gives the same index again and again"
     }
   })(8);
   robot.learn(1, 2);
-  checker.lifeBegan(robot, 0);
+  checker.generationStarted(robot, 0);
   expect(linesOf(checker)).toEqual(["r2 must count what it knows: counts 2, knows 1"]);
 });

@@ -10,8 +10,8 @@ import { Actor, linesOf, said, truth } from "./stage.ts";
 function begun() {
   const checker = new LamportOrder(truth());
   const [a, b] = [new Actor(0), new Actor(1)];
-  checker.lifeBegan(a);
-  checker.lifeBegan(b);
+  checker.generationStarted(a);
+  checker.generationStarted(b);
   const sends = (robot: Actor, lamport: number) =>
     checker.sent(robot, 2, said(robot.index, { lamport }), lamport);
   const receives = (robot: Actor, lamport: number) =>
@@ -27,7 +27,7 @@ test("is content with stamps that rise, each robot's and each life's by themselv
   receives(a, 2);
   sends(a, 11);
   sends(b, 1);
-  checker.lifeBegan(a);
+  checker.generationStarted(a);
   sends(a, 1);
   expect(linesOf(checker)).toEqual([]);
 });

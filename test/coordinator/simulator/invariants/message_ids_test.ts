@@ -12,26 +12,31 @@ import { Actor, linesOf, said, truth } from "./stage.ts";
 function begun() {
   const checker = new MessageIds(truth());
   const robot = new Actor(1);
-  robot.boot = 3;
-  checker.lifeBegan(robot, 0);
+  robot.generation = 3;
+  checker.generationStarted(robot, 0);
   const sends = (content: Partial<SecretMessage>, to = 0) =>
-    checker.sent(robot, to, said(1, { boot: 3, ...content }), 4);
+    checker.sent(robot, to, said(1, { generation: 3, ...content }), 4);
   return { checker, robot, sends };
 }
 
 test("is content with ids without a gap, life by life", () => {
   const { checker, robot, sends } = begun();
   for (const seq of [1, 2, 3]) sends({ seq }, seq % 2 === 0 ? 0 : 2);
-  robot.boot = 5;
-  checker.lifeBegan(robot, 9);
-  sends({ seq: 1, boot: 5 });
+  robot.generation = 5;
+  checker.generationStarted(robot, 9);
+  sends({ seq: 1, generation: 5 });
   expect(linesOf(checker)).toEqual([]);
 });
 
 test.each<[string, Partial<SecretMessage>, number, string]>([
   ["a gap", { seq: 3 }, 0, "r2 must name its next message r2-3-2: named it r2-3-3"],
   ["the same id again", { seq: 1 }, 0, "r2 must name its next message r2-3-2: named it r2-3-1"],
-  ["another life", { seq: 2, boot: 2 }, 0, "r2 must name its next message r2-3-2: named it r2-2-2"],
+  [
+    "another life",
+    { seq: 2, generation: 2 },
+    0,
+    "r2 must name its next message r2-3-2: named it r2-2-2",
+  ],
   [
     "another robot",
     { seq: 2, from: robotId("r1") },
@@ -54,11 +59,11 @@ test("objects to a first message that is not the first", () => {
   expect(linesOf(checker)).toHaveLength(1);
 });
 
-test.each([3, 2])("objects to a life with the number of an earlier one: %i", (boot) => {
+test.each([3, 2])("objects to a life with the number of an earlier one: %i", (generation) => {
   const { checker, robot } = begun();
-  robot.boot = boot;
-  checker.lifeBegan(robot, 9);
+  robot.generation = generation;
+  checker.generationStarted(robot, 9);
   expect(linesOf(checker)).toEqual([
-    `r2 must count its lives upwards: life ${boot} follows life 3`,
+    `r2 must count its lives upwards: life ${generation} follows life 3`,
   ]);
 });

@@ -11,7 +11,7 @@ import { Actor, brings, entriesOf, linesOf, said, truth } from "./stage.ts";
 function begun(...knows: number[]) {
   const checker = new Monotone(truth());
   const robot = new Actor(0, knows);
-  checker.lifeBegan(robot, 0);
+  checker.generationStarted(robot, 0);
   return { checker, robot };
 }
 
@@ -26,7 +26,7 @@ const LOOKS: Record<string, (checker: Monotone, robot: Actor) => void> = {
   done: (checker, robot) => checker.done(robot, 7),
   claimed: (checker, robot) => checker.claimed(robot, "won", 7),
   wrote: (checker, robot) => checker.wrote(robot, new Uint8Array(), 7),
-  lifeEnded: (checker, robot) => checker.lifeEnded(robot, false, 7),
+  generationEnded: (checker, robot) => checker.generationEnded(robot, false, 7),
   ended: (checker, robot) => checker.ended([robot], 7),
 };
 
@@ -36,12 +36,12 @@ test("is content with lives that begin with the share and learn by updates", () 
   brings(checker, robot, [0, 2]);
   for (const look of Object.values(LOOKS)) look(checker, robot);
   robot.become(1, 2);
-  checker.lifeBegan(robot, 20);
+  checker.generationStarted(robot, 20);
   brings(checker, robot, [5]);
   checker.forgot(0);
   for (const look of Object.values(LOOKS)) look(checker, robot);
   robot.become();
-  checker.lifeBegan(robot, 30);
+  checker.generationStarted(robot, 30);
   brings(checker, robot, [1, 2, 3]);
   checker.ended([robot], 40);
   expect(linesOf(checker)).toEqual([]);
@@ -107,7 +107,7 @@ test("objects to an update of which a word was left out", () => {
 test("objects to what another robot learns from a message", () => {
   const { checker, robot } = begun(1);
   const other = new Actor(1, [2]);
-  checker.lifeBegan(other, 0);
+  checker.generationStarted(other, 0);
   checker.receiving(robot, said(2, { update: entriesOf(5) }), 0);
   other.learn(5);
   checker.ticking(other, 0);
@@ -129,7 +129,7 @@ test("objects to a message that changed a robot although it ended over it", () =
   const { checker, robot } = begun(1);
   checker.receiving(robot, said(1, { update: entriesOf(2, 3) }), 0);
   robot.learn(2);
-  checker.lifeEnded(robot, true, 0);
+  checker.generationEnded(robot, true, 0);
   expect(linesOf(checker)).toEqual([
     "r1 must learn only from an update that it takes in: has learned word 2 without",
   ]);
@@ -139,9 +139,9 @@ test.each([[[1, 2, 3]], [[1]], [[1, 3]], [[]]])(
   "objects to a life that begins with other words than the share: %j",
   (words) => {
     const { checker, robot } = begun(1, 2);
-    checker.lifeEnded(robot, false, 5);
+    checker.generationEnded(robot, false, 5);
     robot.become(...words);
-    checker.lifeBegan(robot, 9);
+    checker.generationStarted(robot, 9);
     const [line] = linesOf(checker);
     expect(line).toMatch(/^r1 must begin a life with its share, words 1, 2: began with (no )?word/);
   },
@@ -149,10 +149,10 @@ test.each([[[1, 2, 3]], [[1]], [[1, 3]], [[]]])(
 
 test("objects to a life that begins with a share that is lost", () => {
   const { checker, robot } = begun(1, 2);
-  checker.lifeEnded(robot, false, 5);
+  checker.generationEnded(robot, false, 5);
   checker.forgot(0);
   robot.become(1);
-  checker.lifeBegan(robot, 9);
+  checker.generationStarted(robot, 9);
   expect(linesOf(checker)).toEqual([
     "r1 must begin with nothing because its share is lost: knows word 1",
   ]);
@@ -161,7 +161,7 @@ test("objects to a life that begins with a share that is lost", () => {
 test("objects to a first life with a share that was lost before", () => {
   const checker = new Monotone(truth());
   checker.forgot(0);
-  checker.lifeBegan(new Actor(0, [1]), 9);
+  checker.generationStarted(new Actor(0, [1]), 9);
   expect(linesOf(checker)).toHaveLength(1);
 });
 
@@ -211,8 +211,8 @@ test("names word 0 like any other", () => {
 test("objects to what a life learns from a message to the one before", () => {
   const { checker, robot } = begun(1);
   checker.receiving(robot, said(1, { update: entriesOf(5) }), 0);
-  checker.lifeEnded(robot, false, 1);
-  checker.lifeBegan(robot, 2);
+  checker.generationEnded(robot, false, 1);
+  checker.generationStarted(robot, 2);
   robot.learn(5);
   checker.ticking(robot, 3);
   expect(linesOf(checker)).toHaveLength(1);
@@ -220,7 +220,7 @@ test("objects to what a life learns from a message to the one before", () => {
 
 test("looks in the end only at those that live", () => {
   const { checker, robot } = begun(1);
-  checker.lifeEnded(robot, false, 1);
+  checker.generationEnded(robot, false, 1);
   robot.become();
   checker.ended([robot], 2);
   expect(linesOf(checker)).toEqual([]);

@@ -14,7 +14,7 @@ function begun(...knows: number[]) {
   const checker = new PrematureWinner(truth({ quietMs: 100 }));
   const robot = new Actor(0, knows);
   robot.clockMs = 1000;
-  checker.lifeBegan(robot);
+  checker.generationStarted(robot);
   /** Ticks when its clock shows this, and says that it is done if told so. */
   const tick = (clockMs: number, done = false) => {
     robot.clockMs = clockMs;
@@ -38,7 +38,7 @@ test("is content with a robot that is done after its quiet period, once, and cla
   tick(1300);
   checker.claimed(robot, "lost", 301);
   robot.become(1, 2);
-  checker.lifeBegan(robot);
+  checker.generationStarted(robot);
   robot.clockMs = 2000;
   brings(checker, robot, ALL);
   tick(2100, true);
@@ -109,7 +109,7 @@ test("objects to one that is done twice in a life", () => {
 test("objects to a claim before it is done in this life", () => {
   const { checker, robot, tick } = begun(...ALL);
   tick(1100, true);
-  checker.lifeBegan(robot);
+  checker.generationStarted(robot);
   checker.claimed(robot, "resumed", 200);
   expect(linesOf(checker)).toEqual(["r1 must be done before it claims: was not in this life"]);
 });

@@ -12,7 +12,7 @@ const ALL = [0, 1, 2, 3, 4, 5, 6, 7];
 function begun(...shares: number[][]) {
   const checker = new QuiescenceHonesty(truth());
   const robots = shares.map((share, index) => new Actor(index, share));
-  for (const robot of robots) checker.lifeBegan(robot);
+  for (const robot of robots) checker.generationStarted(robot);
   return { checker, robots };
 }
 
@@ -46,20 +46,20 @@ test("counts robots that have died or not begun among those that lack words", ()
   checker.done(a, 1);
   expect(checker.earlyCount).toBe(1);
   const c = new Actor(2, ALL);
-  checker.lifeBegan(c);
+  checker.generationStarted(c);
   checker.done(b, 2);
   expect(checker.earlyCount).toBe(1);
-  checker.lifeEnded(b);
+  checker.generationEnded(b);
   checker.done(a, 3);
   expect(checker.earlyCount).toBe(2);
   // Its share is the whole, and a life away it will know it.
-  checker.lifeEnded(c);
-  checker.lifeBegan(b);
+  checker.generationEnded(c);
+  checker.generationStarted(b);
   checker.done(a, 4);
   expect(checker.earlyCount).toBe(2);
-  checker.lifeBegan(c);
+  checker.generationStarted(c);
   checker.forgot(2);
-  checker.lifeEnded(c);
+  checker.generationEnded(c);
   checker.done(a, 5);
   expect(checker).toMatchObject({ doneCount: 5, earlyCount: 3, violations: [] });
 });

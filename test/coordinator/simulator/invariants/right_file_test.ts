@@ -12,7 +12,7 @@ const SECRET = "word0 word1 word2 word3 word4 word5 word6 word7 ";
 function written(text: string) {
   const checker = new RightFile(truth());
   const robot = new Actor(2);
-  checker.lifeBegan(robot);
+  checker.generationStarted(robot);
   checker.done(robot);
   checker.wrote(robot, new TextEncoder().encode(text), 6);
   return checker;
@@ -41,7 +41,7 @@ test.each([
 
 test("objects to a robot that writes before it is done in this life", () => {
   const checker = written(SECRET);
-  checker.lifeBegan(new Actor(2));
+  checker.generationStarted(new Actor(2));
   checker.wrote(new Actor(2), new TextEncoder().encode(SECRET), 8);
   expect(linesOf(checker)).toEqual(["r3 must be done before it writes the file: was not"]);
 });

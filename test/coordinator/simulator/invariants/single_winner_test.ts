@@ -14,15 +14,15 @@ const FILE = new Uint8Array();
 function play(...story: string[]): SingleWinner {
   const checker = new SingleWinner(truth());
   const robots = [0, 1, 2].map((index) => new Actor(index));
-  for (const robot of robots) checker.lifeBegan(robot);
+  for (const robot of robots) checker.generationStarted(robot);
   for (const [i, step] of story.entries()) {
     const [who = "", what] = step.split(" ");
     const robot = robots[Number(who.slice(1)) - 1]!;
     if (who === "forgot") checker.storeForgot();
     else if (who === "healed") checker.healed();
     else if (who === "ended") checker.ended(robots, i);
-    else if (what === "dies") checker.lifeEnded(robot);
-    else if (what === "lives") checker.lifeBegan(robot);
+    else if (what === "dies") checker.generationEnded(robot);
+    else if (what === "lives") checker.generationStarted(robot);
     else if (what === "done") checker.done(robot);
     else if (what === "writes") checker.wrote(robot, FILE, i);
     else checker.claimed(robot, what as ClaimResult, i);

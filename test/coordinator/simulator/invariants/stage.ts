@@ -36,7 +36,7 @@ export function truth(changed: Partial<Truth> = {}): Truth {
 export class Actor implements RobotView {
   readonly index: number;
   readonly id: RobotId;
-  boot = 1;
+  generation = 1;
   clockMs = 0;
   known: Bitset;
   readonly #bytes = new Map<number, Uint8Array>();
@@ -89,7 +89,7 @@ export function entriesOf(...indexes: readonly number[]): IndexedValue[] {
 export function said(from: number, content: Partial<SecretMessage> = {}): SecretMessage {
   return {
     from: robotId(`r${from + 1}`),
-    boot: 1,
+    generation: 1,
     seq: 1,
     lamport: 1,
     wantsUpdate: false,

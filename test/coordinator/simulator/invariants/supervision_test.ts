@@ -13,18 +13,18 @@ import { Actor, brings, linesOf, truth } from "./stage.ts";
 function begun() {
   const checker = new Supervision(truth());
   const robots = [0, 1, 2].map((index) => new Actor(index, [index]));
-  for (const robot of robots) checker.lifeBegan(robot, 0);
+  for (const robot of robots) checker.generationStarted(robot, 0);
   return { checker, robots, first: robots[0]! };
 }
 
 test("is content when all that died are back in time", () => {
   const { checker, robots, first } = begun();
-  checker.lifeEnded(first, false, 10);
+  checker.generationEnded(first, false, 10);
   // However long: the faults want it so.
-  checker.lifeBegan(first, 10 + 2 * BACK_MS_MAX);
-  checker.lifeEnded(first, true, 30_000);
+  checker.generationStarted(first, 10 + 2 * BACK_MS_MAX);
+  checker.generationEnded(first, true, 30_000);
   checker.healed(40_000);
-  checker.lifeBegan(first, 40_000 + BACK_MS_MAX);
+  checker.generationStarted(first, 40_000 + BACK_MS_MAX);
   checker.ended(robots, 60_000);
   expect(linesOf(checker)).toEqual([]);
 });
@@ -35,8 +35,8 @@ test("is content with refused bytes that change nothing", () => {
   brings(checker, first, [4, 5]);
   checker.refused(first, 2);
   first.become(0);
-  checker.lifeEnded(first, false, 3);
-  checker.lifeBegan(first, 4);
+  checker.generationEnded(first, false, 3);
+  checker.generationStarted(first, 4);
   checker.refused(first, 5);
   expect(linesOf(checker)).toEqual([]);
 });
@@ -57,9 +57,9 @@ test("objects to refused bytes that change something", () => {
 
 test("objects to a robot that comes back too late", () => {
   const { checker, first } = begun();
-  checker.lifeEnded(first, false, 10);
+  checker.generationEnded(first, false, 10);
   checker.healed(500);
-  checker.lifeBegan(first, 501 + BACK_MS_MAX);
+  checker.generationStarted(first, 501 + BACK_MS_MAX);
   expect(linesOf(checker)).toEqual([
     `r1 must be back ${BACK_MS_MAX} ms after all faults: was after ${BACK_MS_MAX + 1} ms`,
   ]);
@@ -68,15 +68,15 @@ test("objects to a robot that comes back too late", () => {
 test("counts from a death after the faults", () => {
   const { checker, first } = begun();
   checker.healed(500);
-  checker.lifeEnded(first, true, 700);
-  checker.lifeBegan(first, 700 + BACK_MS_MAX);
+  checker.generationEnded(first, true, 700);
+  checker.generationStarted(first, 700 + BACK_MS_MAX);
   expect(linesOf(checker)).toEqual([]);
 });
 
 test("objects in the end to robots that are away", () => {
   const { checker, robots } = begun();
-  checker.lifeEnded(robots[0]!, false, 10);
-  checker.lifeEnded(robots[2]!, false, 900);
+  checker.generationEnded(robots[0]!, false, 10);
+  checker.generationEnded(robots[2]!, false, 900);
   checker.healed(500);
   checker.ended([robots[1]!], 1000);
   expect(checker.violations).toEqual([
@@ -97,6 +97,6 @@ test("objects in the end to a robot that has never begun", () => {
 
 test("objects to two lives at a time", () => {
   const { checker, first } = begun();
-  checker.lifeBegan(first, 5);
+  checker.generationStarted(first, 5);
   expect(linesOf(checker)).toEqual(["r1 must live one life at a time: began another"]);
 });

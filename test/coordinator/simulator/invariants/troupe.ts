@@ -34,7 +34,7 @@ export interface TroupeOptions {
 class Player implements RobotView {
   readonly index: number;
   readonly id: RobotId;
-  boot = 0;
+  generation = 0;
   clockMs = 0;
   /** How far its clock is from true time. */
   skewMs = 0;
@@ -100,22 +100,22 @@ export class Troupe implements Effects<Bitset, readonly IndexedValue[]> {
     const player = this.players[index]!;
     const { words, exchange, fanout, quietMs } = this.truth;
     const { id } = player;
-    const boot = (player.boot += 1);
+    const generation = (player.generation += 1);
     const replica = new SecretReplica(id, words.length);
     const share = this.#shares[index]!.toSorted((a, b) => a - b);
     const entries = share.map((word) => ({ index: word, value: words[word]! }));
-    replica.merge(entries, { from: id, boot, seq: 0 });
+    replica.merge(entries, { from: id, generation, seq: 0 });
     player.replica = replica;
     const nowMs = (player.clockMs = this.nowMs + player.skewMs);
-    player.robot = new Robot({ id, boot, replica, exchange, fanout, quietMs, nowMs });
+    player.robot = new Robot({ id, generation, replica, exchange, fanout, quietMs, nowMs });
     player.robot.setPeers(this.#roster);
-    for (const checker of this.#checkers) checker.lifeBegan?.(player, this.nowMs);
+    for (const checker of this.#checkers) checker.generationStarted?.(player, this.nowMs);
   }
 
   /** A life ends. */
   die(index: number): void {
     const player = this.players[index]!;
-    for (const checker of this.#checkers) checker.lifeEnded?.(player, false, this.nowMs);
+    for (const checker of this.#checkers) checker.generationEnded?.(player, false, this.nowMs);
     player.robot = undefined;
   }
 

@@ -14,8 +14,8 @@ const FILE = new Uint8Array();
 
 /** Every hook, and something that it is told. */
 const TOLD = {
-  lifeBegan: [ROBOT, 1],
-  lifeEnded: [ROBOT, true, 2],
+  generationStarted: [ROBOT, 1],
+  generationEnded: [ROBOT, true, 2],
   ticking: [ROBOT, 3],
   ticked: [ROBOT, 4],
   receiving: [ROBOT, MESSAGE, 5],

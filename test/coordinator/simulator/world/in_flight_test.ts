@@ -18,7 +18,7 @@ const R1 = robotId("r1");
 
 function message(seq: number, changed: Partial<SecretMessage> = {}): SecretMessage {
   const draft = emptyDraft<SecretSummary, SecretUpdate>();
-  return { ...draft, from: R1, boot: seq + 2, seq, lamport: 2 ** 32 - 1 - seq, ...changed };
+  return { ...draft, from: R1, generation: seq + 2, seq, lamport: 2 ** 32 - 1 - seq, ...changed };
 }
 
 function loaded(store: InFlight<SecretSummary, SecretUpdate>, slot: number): SecretMessage {

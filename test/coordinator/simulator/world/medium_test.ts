@@ -105,7 +105,7 @@ describe("an inbox", () => {
     });
     const [death] = stepsOf(played, "life-ended");
     const birth = stepsOf(played, "life-began").find(
-      ({ robot, boot }) => robot === 0 && boot === 2,
+      ({ robot, generation }) => robot === 0 && generation === 2,
     )!;
     const meanwhile = stepsOf(played, "sent").filter(
       ({ peer, atMs }) => peer === 0 && atMs > death!.atMs && atMs < birth.atMs - 20,

@@ -20,14 +20,14 @@ describe("a crash", () => {
     const deaths = stepsOf(played, "life-ended");
     expect(deaths.length).toBeGreaterThan(0);
     const births = stepsOf(played, "life-began").filter(({ robot }) => robot === 1);
-    expect(births.map(({ boot }) => boot)).toEqual(births.map((_, i) => i + 1));
+    expect(births.map(({ generation }) => generation)).toEqual(births.map((_, i) => i + 1));
     for (const [i, { robot, atMs }] of deaths.entries()) {
       expect(robot).toBe(1);
       const next = births[i + 1]!;
       expect(next.atMs).toBeCloseTo(Math.min(atMs + 150, 1000), 6);
       expect(next.knows).toEqual(births[0]!.knows);
     }
-    expect(played.outcome.lives).toBe(3 + deaths.length);
+    expect(played.outcome.generations).toBe(3 + deaths.length);
     expect(played.outcome.fired).toEqual([deaths.length]);
   });
 
@@ -113,7 +113,7 @@ test("whoever is down when faults end begins again at once", () => {
   const played = sound([{ kind: "crash", everyMs: 400, downMs: 60_000 }]);
   const deaths = stepsOf(played, "life-ended").length;
   expect(deaths).toBeGreaterThan(0);
-  const late = stepsOf(played, "life-began").filter(({ boot }) => boot > 1);
+  const late = stepsOf(played, "life-began").filter(({ generation }) => generation > 1);
   expect(late.map(({ atMs }) => atMs)).toEqual(late.map(() => 1000));
   expect(late).toHaveLength(deaths);
 });

@@ -100,7 +100,7 @@ describe("the end", () => {
     expect(stepsOf({ steps }, "wrote")).toHaveLength(1);
     expect(new Set(stepsOf({ steps }, "done").map(({ robot }) => robot)).size).toBe(3);
     expect(outcome.virtualMs).toBeLessThan(2000);
-    expect([outcome.done, outcome.lives]).toEqual([3, 3]);
+    expect([outcome.done, outcome.generations]).toEqual([3, 3]);
   });
 
   test("comes with a violation when patience is over", () => {

@@ -3,7 +3,7 @@
  */
 import { describe, expect, test } from "vitest";
 import { ASCII, UNICODE } from "../../../../coordinator/ui/terminal/glyphs.ts";
-import { canRedraw, glyphsOf, hasColour } from "../../../../coordinator/ui/terminal/terminal.ts";
+import { canRedraw, glyphsOf, hasColor } from "../../../../coordinator/ui/terminal/terminal.ts";
 
 const terminal = { isTTY: true, hasColors: () => true };
 
@@ -25,16 +25,16 @@ describe("canRedraw", () => {
   });
 });
 
-describe("hasColour", () => {
+describe("hasColor", () => {
   test("is true on a terminal, unless NO_COLOR is set to something", () => {
-    expect(hasColour(terminal, {})).toBe(true);
-    expect(hasColour(terminal, { NO_COLOR: "" })).toBe(true);
-    expect(hasColour(terminal, { NO_COLOR: "1" })).toBe(false);
+    expect(hasColor(terminal, {})).toBe(true);
+    expect(hasColor(terminal, { NO_COLOR: "" })).toBe(true);
+    expect(hasColor(terminal, { NO_COLOR: "1" })).toBe(false);
   });
 
   test("is false for a pipe and for a terminal without colours", () => {
-    expect(hasColour({}, {})).toBe(false);
-    expect(hasColour({ isTTY: true, hasColors: () => false }, {})).toBe(false);
+    expect(hasColor({}, {})).toBe(false);
+    expect(hasColor({ isTTY: true, hasColors: () => false }, {})).toBe(false);
   });
 });
 

@@ -15,7 +15,7 @@ import {
 } from "../../../../tools/chromium.ts";
 import { counted } from "../../../../robots/engine/format.ts";
 import { eventually } from "../../../support/eventually.ts";
-import { freshFolder, hearsay } from "../../../support/hearsay.ts";
+import { tempDirectory, hearsay } from "../../../support/hearsay.ts";
 import { event, HISTORY, outcomeOf } from "../../workbench/page/outcome.ts";
 
 let browser: Chromium;
@@ -32,7 +32,7 @@ async function open(file: string): Promise<WatchedPage> {
 
 describe("hearsay sim --report", () => {
   it("writes a page with the numbers of the run", async () => {
-    const file = join(freshFolder(), "run.html");
+    const file = join(tempDirectory(), "run.html");
     const args = ["sim", "--robots", "7", "--seed", "5", "--loss", "0.3", "--duplicate", "0.2"];
     const { stdout } = await hearsay([...args, "--json", "--report", file]);
     const { traceHash, messages } = JSON.parse(stdout) as { traceHash: string; messages: number };
@@ -57,7 +57,7 @@ describe("hearsay sim --report", () => {
   });
 
   it("shows what went wrong in a failure, and systems that have no words", async () => {
-    const file = join(freshFolder(), "run.html");
+    const file = join(tempDirectory(), "run.html");
     const { code } = await hearsay(["sim", "--system", "mesh", "--robots", "3", "--report", file]);
     expect(code).toBe(0);
     const { page, errors } = await open(file);
@@ -70,7 +70,7 @@ describe("results.html", () => {
   it("plays the messages of a test, and who was down", async () => {
     const messages = [event(0, 1, "sent"), event(0, 1.5, "received")];
     const page = await renderPage({ outcome: outcomeOf(HISTORY), reportText: "", messages });
-    const file = join(freshFolder(), "results.html");
+    const file = join(tempDirectory(), "results.html");
     writeFileSync(file, page);
     const watched = await open(file);
     const ring = (): Promise<string | null> => watched.page.textContent("#rings");

@@ -14,7 +14,7 @@ import { ROWS } from "../../../../coordinator/workbench/challenges/rows.ts";
 
 function seed(valid: SeedResult["valid"], msgsPerOp?: number, availability = 1): SeedResult {
   const figures = { msgsPerOp, medianMs: msgsPerOp, maxMs: undefined, availability };
-  return { seed: "1", valid, complaint: undefined, figures, folder: undefined };
+  return { seed: "1", valid, complaint: undefined, figures, directory: undefined };
 }
 
 function result(seeds: number, ...done: SeedResult[]): ChallengeResult {

@@ -84,14 +84,14 @@ describe("maelstrom", () => {
 /** Tells its neighbours at once what is new to it, and answers at once. */
 function flood(node: Node): void {
   const seen = new Set<unknown>();
-  let neighbours: readonly string[] = [];
+  let neighbors: readonly string[] = [];
   const learn = (message: unknown, from: string): void => {
     if (seen.has(message)) return;
     seen.add(message);
-    for (const to of neighbours) if (to !== from) node.send(to, { type: "news", message });
+    for (const to of neighbors) if (to !== from) node.send(to, { type: "news", message });
   };
   node.on<{ topology: Record<string, string[]> }>("topology", ({ body }) => {
-    neighbours = body.topology[node.id] ?? [];
+    neighbors = body.topology[node.id] ?? [];
     return { type: "topology_ok" };
   });
   node.on("read", () => ({ type: "read_ok", messages: [...seen] }));

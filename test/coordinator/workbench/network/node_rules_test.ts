@@ -87,24 +87,26 @@ it("the same plan and seed take the same steps, and others with another seed", a
 });
 
 /** When each life of a node began, and how many before it had left a mark on its disk. */
-function diary(): { program: NodeProgram; lives: string[] } {
-  const lives: string[] = [];
+function diary(): { program: NodeProgram; generations: string[] } {
+  const generations: string[] = [];
   const program: NodeProgram = (node) => {
-    lives.push(`${node.id} ${Math.round(node.now())} ${[...node.disk.texts("lives")].length}`);
+    generations.push(
+      `${node.id} ${Math.round(node.now())} ${[...node.disk.texts("lives")].length}`,
+    );
     node.disk.append("lives", "one");
     chat(node);
   };
-  return { program, lives };
+  return { program, generations };
 }
 
 describe("a crash", () => {
   const window = { robots: ["r1"], everyMs: 100, afterMs: 1000, untilMs: 1100 };
 
   it("takes a node's memory and leaves its disk", async () => {
-    const { program, lives } = diary();
+    const { program, generations } = diary();
     const { outcome } = await run([{ kind: "crash", downMs: 5000, ...window }], program);
-    expect(lives).toHaveLength(6);
-    expect(lives[5]).toMatch(/^r1 60\d\d 1$/);
+    expect(generations).toHaveLength(6);
+    expect(generations[5]).toMatch(/^r1 60\d\d 1$/);
     expect(outcome.record.faultEvents.map(({ f, what }) => `${f}: ${what}`)).toEqual([
       "kill: kill r1",
       "restart: restart r1",
@@ -112,15 +114,15 @@ describe("a crash", () => {
   });
 
   it("with amnesia takes the disk, too", async () => {
-    const { program, lives } = diary();
+    const { program, generations } = diary();
     await run([{ kind: "crash-amnesia", downMs: 5000, ...window }], program);
-    expect(lives[5]).toMatch(/^r1 60\d\d 0$/);
+    expect(generations[5]).toMatch(/^r1 60\d\d 0$/);
   });
 
   it("in a loop comes again after each start", async () => {
-    const { program, lives } = diary();
+    const { program, generations } = diary();
     await run([{ kind: "crash-loop", times: 3, downMs: 50, robots: ["r1"] }], program);
-    expect(lives.filter((life) => life.startsWith("r1"))).toHaveLength(5);
+    expect(generations.filter((generation) => generation.startsWith("r1"))).toHaveLength(5);
   });
 
   it("of all at once is one event", async () => {

@@ -26,14 +26,14 @@ class Pair {
   readonly clock = new VirtualClock();
   readonly network = new Network({ clock: this.clock, plan: PLAN, journal: new NetTally() });
   readonly heard: Record<string, Envelope[]> = { n0: [], n1: [] };
-  readonly lives: NodeSupervisor;
+  readonly generations: NodeSupervisor;
   readonly crashes: string[] = [];
   unfinished = "";
   #clients = 0;
   #events: HostEvents | undefined;
 
   constructor() {
-    this.lives = new NodeSupervisor({
+    this.generations = new NodeSupervisor({
       plan: PLAN,
       clock: this.clock,
       network: this.network,
@@ -94,7 +94,7 @@ function run(story: (pair: Pair) => Promise<void>): Promise<void> {
 describe("a node that has not spoken", () => {
   it("hears nothing but its name", () =>
     run(async (pair) => {
-      const begun = pair.lives.begin();
+      const begun = pair.generations.begin();
       await pair.arrive();
       pair.answersInit("n0");
       for (const type of ["gossip", "more"]) pair.says("n0", "n1", type);
@@ -107,7 +107,7 @@ describe("a node that has not spoken", () => {
 
   it("hears answers as soon as it asks, though it has not answered init", () =>
     run(async (pair) => {
-      const begun = pair.lives.begin();
+      const begun = pair.generations.begin();
       await pair.arrive();
       pair.says("n0", "n1", "hello");
       pair.says("n1", "n0", "hello");
@@ -119,12 +119,12 @@ describe("a node that has not spoken", () => {
 
   it("hears nothing again once it was killed and started again", () =>
     run(async (pair) => {
-      const begun = pair.lives.begin();
+      const begun = pair.generations.begin();
       await pair.arrive();
       for (const node of ["n0", "n1"]) pair.answersInit(node);
       await begun;
       for (const f of ["kill", "restart"] as const)
-        pair.lives.inject({ atNs: 0, f, what: "", nodes: ["n1"] });
+        pair.generations.inject({ atNs: 0, f, what: "", nodes: ["n1"] });
       pair.says("n0", "n1", "gossip");
       await pair.arrive();
       expect(pair.types("n1")).toEqual(["init", "init"]);
@@ -134,12 +134,12 @@ describe("a node that has not spoken", () => {
 
   it("did not crash when it was killed meanwhile and started again", () =>
     run(async (pair) => {
-      const begun = pair.lives.begin();
+      const begun = pair.generations.begin();
       await pair.arrive();
       for (const node of ["n0", "n1"]) pair.answersInit(node);
       await begun;
       for (const f of ["kill", "restart", "kill", "restart"] as const) {
-        pair.lives.inject({ atNs: 0, f, what: "", nodes: ["n1"] });
+        pair.generations.inject({ atNs: 0, f, what: "", nodes: ["n1"] });
         await pair.arrive();
       }
       pair.answersInit("n1");
@@ -149,7 +149,7 @@ describe("a node that has not spoken", () => {
 
   it("is not kept more than a limit for", () =>
     run(async (pair) => {
-      const begun = pair.lives.begin();
+      const begun = pair.generations.begin();
       await pair.arrive();
       pair.answersInit("n0");
       for (let i = 0; i < EARLY_MESSAGES_MAX + 10; i++) pair.says("n0", "n1", "flood");
@@ -165,7 +165,7 @@ describe("init", () => {
 
   it("is answered by what names it, whatever came before", () =>
     run(async (pair) => {
-      const begun = pair.lives.begin();
+      const begun = pair.generations.begin();
       await pair.arrive();
       pair.answersInit("n0");
       for (const id of [undefined, 7, "1"]) pair.answersInit("n1", { in_reply_to: id });
@@ -183,7 +183,7 @@ describe("init", () => {
     ["1", '{"type":"init_ok","in_reply_to":"1"}', '"1"'],
   ])("that was answered with in_reply_to %j is told so", (id, wrote, got) =>
     run(async (pair) => {
-      const begun = pair.lives.begin();
+      const begun = pair.generations.begin();
       await pair.arrive();
       pair.answersInit("n0");
       pair.answersInit("n1", { in_reply_to: id });
@@ -195,7 +195,7 @@ describe("init", () => {
 
   it("that was answered without turning src and dest round is told so", () =>
     run(async (pair) => {
-      const begun = pair.lives.begin();
+      const begun = pair.generations.begin();
       await pair.arrive();
       pair.answersInit("n0");
       pair.answersItself("n1");
@@ -206,7 +206,7 @@ describe("init", () => {
 
   it("that was answered without the end of the line is told so", () =>
     run(async (pair) => {
-      const begun = pair.lives.begin();
+      const begun = pair.generations.begin();
       await pair.arrive();
       pair.answersInit("n0");
       pair.unfinished = '{"src":"n1"}';
@@ -218,7 +218,7 @@ describe("init", () => {
 
 it("a node may speak for whoever there is or was, and for nobody else", () =>
   run(async (pair) => {
-    const begun = pair.lives.begin();
+    const begun = pair.generations.begin();
     await pair.arrive();
     for (const node of ["n0", "n1"]) pair.answersInit(node);
     await begun;

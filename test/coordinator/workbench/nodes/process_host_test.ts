@@ -17,15 +17,15 @@ import {
 import { eventually } from "../../../support/eventually.ts";
 import { Hosted, HOSTILE, orphans } from "../../../support/hosted.ts";
 
-let folder = "";
+let directory = "";
 let hosted: Hosted | undefined;
 
 beforeAll(() => {
-  folder = mkdtempSync(join(tmpdir(), "hearsay-host-"));
+  directory = mkdtempSync(join(tmpdir(), "hearsay-host-"));
 });
 
 afterAll(() => {
-  rmSync(folder, { recursive: true });
+  rmSync(directory, { recursive: true });
 });
 
 afterEach(async () => {
@@ -63,12 +63,15 @@ describe("a node as a process", () => {
   });
 
   it("runs in the folder that it is given, with its arguments", async () => {
-    const script = join(folder, "where.sh");
+    const script = join(directory, "where.sh");
     writeFileSync(script, '#!/bin/sh\necho "$PWD $*" >&2\nexit 4\n');
     chmodSync(script, 0o755);
-    const node = start("", { bin: script, args: ["a b", "--c"], dir: folder });
+    const node = start("", { bin: script, args: ["a b", "--c"], dir: directory });
     await eventually(() => node.crashes.length === 1);
-    expect(node.crashes[0]).toMatchObject({ how: "exit code 4", lastLines: [`${folder} a b --c`] });
+    expect(node.crashes[0]).toMatchObject({
+      how: "exit code 4",
+      lastLines: [`${directory} a b --c`],
+    });
   });
 
   it("can be killed and started again; the first life is heard no more", async () => {
@@ -85,7 +88,7 @@ describe("a node as a process", () => {
   });
 
   it("finds what its lives before wrote on its disk, unless it is forgotten; at the end it is gone", async () => {
-    const script = join(folder, "disk.sh");
+    const script = join(directory, "disk.sh");
     const lines = [
       "#!/bin/sh",
       'mkdir -p "$HEARSAY_DISK" && echo life >> "$HEARSAY_DISK/lives"',
@@ -102,7 +105,7 @@ describe("a node as a process", () => {
       await eventually(() => node.crashes.length > length);
     }
     const said = node.crashes.map(({ lastLines }) => lastLines[0]!.split(" "));
-    expect(said.map(([, ...lives]) => lives.length)).toEqual([1, 1, 2, 1]);
+    expect(said.map(([, ...generations]) => generations.length)).toEqual([1, 1, 2, 1]);
     const [first, other, second] = said.map(([disk]) => disk!);
     expect(second).toBe(first);
     expect(dirname(other!)).toBe(dirname(first!));
@@ -134,11 +137,11 @@ describe("a node as a process", () => {
   it("writes its log into a file, and line by line to whoever listens", async () => {
     const logged: string[] = [];
     const log = (node: string, line: string): void => void logged.push(`${node}: ${line}`);
-    const node = start("exits", { logFolder: join(folder, "node-logs"), log });
+    const node = start("exits", { logDirectory: join(directory, "node-logs"), log });
     await eventually(() => node.crashes.length === 1);
     await node.host.stop();
     expect(logged).toEqual(["n0: I looked around", "n0: and did not like it"]);
-    expect(readFileSync(join(folder, "node-logs", "n0.log"), "utf8")).toBe(
+    expect(readFileSync(join(directory, "node-logs", "n0.log"), "utf8")).toBe(
       "I looked around\n\x1b[31mand did not like it\x1b[0m\n",
     );
   });
@@ -167,17 +170,17 @@ describe("a program that ends", () => {
 
 describe("a program that cannot be started", () => {
   it("is refused before the run, in one line that says what to do", () => {
-    const file = join(folder, "plain.txt");
+    const file = join(directory, "plain.txt");
     writeFileSync(file, "hello");
     expect(() => executable(file)).toThrow(`must be executable: chmod +x ${file}`);
-    expect(() => executable(join(folder, "none"))).toThrow("must be a file: there is nothing");
-    expect(() => executable(`${folder}/`)).toThrow("must be a file: there is a folder");
+    expect(() => executable(join(directory, "none"))).toThrow("must be a file: there is nothing");
+    expect(() => executable(`${directory}/`)).toThrow("must be a file: there is a folder");
     expect(() => executable("no-such-command")).toThrow("must be a file here or a command");
     expect(executable("sh")).toMatch(/\/sh$/);
   });
 
   it("crashes when that shows only then", async () => {
-    const script = join(folder, "lost.sh");
+    const script = join(directory, "lost.sh");
     writeFileSync(script, "#!/no/such/shell\n");
     chmodSync(script, 0o755);
     const node = start("", { bin: script, args: [] });
@@ -313,7 +316,7 @@ describe("a program that does too much", () => {
   });
 
   it("may write logs without end", async () => {
-    const node = start("floods_stderr", { logFolder: join(folder, "flood") });
+    const node = start("floods_stderr", { logDirectory: join(directory, "flood") });
     node.tell("echo");
     await eventually(() => node.has("echo_ok"));
     expect(node.crashes).toEqual([]);

@@ -78,9 +78,9 @@ test("looks for a number in the text first, and for other values everywhere", ()
 });
 
 test("holds no more than one batch, and reads a file that ends in the middle of a line", () => {
-  const folder = mkdtempSync(join(tmpdir(), "message-log-"));
+  const directory = mkdtempSync(join(tmpdir(), "message-log-"));
   try {
-    const path = join(folder, "messages.jsonl");
+    const path = join(directory, "messages.jsonl");
     const file = fileSink(path);
     let longest = 0;
     const log = new MessageLog((lines) => {
@@ -95,6 +95,6 @@ test("holds no more than one batch, and reads a file that ends in the middle of 
     const ids = [...readMessages(piecesOf(path))].map(({ id }) => id);
     expect(ids).toEqual(Array.from({ length: 5000 }, (_, id) => id));
   } finally {
-    rmSync(folder, { recursive: true });
+    rmSync(directory, { recursive: true });
   }
 });

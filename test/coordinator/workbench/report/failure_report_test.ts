@@ -64,7 +64,7 @@ test("a long complaint has a line for each of its sentences, and none for three 
 
 describe("a run in which all is well", () => {
   const plan = { expectations: parseExpectations("ok-count>1"), faults: badLinks(0.05) };
-  const lines = told(recordOf({ history, plan }), workloadOf(), { folder: "store/7" });
+  const lines = told(recordOf({ history, plan }), workloadOf(), { directory: "store/7" });
 
   test("is told in a few lines, the verdict first", () => {
     expect(lines[0]).toBe("VALID  broadcast on 3 nodes, seed 7, judged compat");
@@ -229,7 +229,7 @@ test("says what unknown means, and why", () => {
 test("is in colour only when asked", () => {
   const outcome = judge(recordOf({ history }), QUIET, lost, "0");
   const plain = failureReport(outcome);
-  const coloured = failureReport(outcome, { colour: true });
+  const coloured = failureReport(outcome, { color: true });
   expect(stripVTControlCharacters(plain)).toBe(plain);
   expect(coloured).not.toBe(plain);
   expect(stripVTControlCharacters(coloured)).toBe(plain);

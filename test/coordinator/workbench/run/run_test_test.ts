@@ -226,9 +226,9 @@ describe("the nemesis", () => {
   const nemesis = { faults: ["kill" as const], intervalMs: 1000 };
 
   it("kills nodes, whose next life knows nothing, and restarts them for the final reads", async () => {
-    const lives = new Map<string, number>();
+    const generations = new Map<string, number>();
     const tested = await run({ workload: "g-set", nemesis, timeLimitMs: 20_000 }, (node) => {
-      lives.set(node.id, (lives.get(node.id) ?? 0) + 1);
+      generations.set(node.id, (generations.get(node.id) ?? 0) + 1);
       const seen: unknown[] = [];
       node.on("add", ({ body }) => {
         seen.push(body["element"]);
@@ -241,7 +241,9 @@ describe("the nemesis", () => {
       .filter(({ f }) => f === "restart")
       .flatMap(({ nodes }) => nodes ?? []);
     expect(restarts.length).toBeGreaterThan(5);
-    expect([...lives.values()].reduce((sum, count) => sum + count, 0)).toBe(2 + restarts.length);
+    expect([...generations.values()].reduce((sum, count) => sum + count, 0)).toBe(
+      2 + restarts.length,
+    );
     expect(tested.outcome.valid).toBe(false);
     expect(tested.outcome.record.crashes).toEqual([]);
     const final = history.filter(({ final: isFinal, type }) => isFinal === true && type === "ok");

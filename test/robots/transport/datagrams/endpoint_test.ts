@@ -183,12 +183,12 @@ describe.each([
     void a.endpoint.send(b.id, Buffer.from("first"));
     world.timers.advance(1000);
     b.endpoint.close();
-    const again = world.join("b", { life: "2", keys });
+    const again = world.join("b", { generation: "2", keys });
     void a.endpoint.send(b.id, Buffer.from("for the last life"));
     world.timers.advance(100);
     void a.endpoint.send(b.id, Buffer.from("for this life"));
     world.timers.advance(1000);
-    expect(a.met.map(({ life }) => life)).toEqual(["1", "2"]);
+    expect(a.met.map(({ generation }) => generation)).toEqual(["1", "2"]);
     expect(again.received.map(({ bytes }) => textOf(bytes))).toEqual(["for this life"]);
     expect(a.lost).toBe(1);
   });
@@ -209,7 +209,7 @@ describe.each([
     for (const datagram of recorded) b.endpoint.receive(datagram, "a");
     world.timers.advance(1000);
     expect(b.received).toHaveLength(1000);
-    const again = world.join("b", { life: "2", keys });
+    const again = world.join("b", { generation: "2", keys });
     for (const datagram of recorded) again.endpoint.receive(datagram, "a");
     world.timers.advance(1000);
     expect(again.received).toEqual([]);

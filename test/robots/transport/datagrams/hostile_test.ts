@@ -100,7 +100,7 @@ describe("without a key", () => {
       const random = this.#random;
       const mine: Introduction = {
         id: robotId(`x${randomBelow(random, 100_000)}`),
-        life: String(randomBelow(random, 3)),
+        generation: String(randomBelow(random, 3)),
         token: randomBelow(random, 2 ** 32),
         secret: new Uint8Array(16),
       };

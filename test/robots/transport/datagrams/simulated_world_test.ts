@@ -9,7 +9,7 @@ import type {
   Invariant,
   System,
   SystemNode,
-  SystemSurroundings,
+  SystemEnvironment,
 } from "../../../../coordinator/simulator/world/system/system.ts";
 import { robotId } from "../../../../robots/engine/ids.ts";
 import { randomBelow } from "../../../../robots/engine/random.ts";
@@ -39,14 +39,14 @@ class Talker implements SystemNode<Uint8Array, number> {
   readonly #others: readonly string[];
   #sent = 0;
 
-  constructor({ id, ids, life, send, ...surroundings }: SystemSurroundings<Uint8Array>) {
-    const { random } = surroundings;
-    this.#name = `${id}-${life}`;
+  constructor({ id, ids, generation, send, ...environment }: SystemEnvironment<Uint8Array>) {
+    const { random } = environment;
+    this.#name = `${id}-${generation}`;
     this.#others = ids.filter((other) => other !== id);
     this.endpoint = new Endpoint({
       self: robotId(id),
-      life: String(life),
-      surroundings,
+      generation: String(generation),
+      environment,
       keys: new Keyring(),
       retry: RETRY_DEFAULTS,
       randomBytes: (count) => Uint8Array.from({ length: count }, () => randomBelow(random, 256)),
@@ -57,7 +57,7 @@ class Talker implements SystemNode<Uint8Array, number> {
       },
       met() {},
     });
-    surroundings.after(LATE_MS, () => (this.isLate = true));
+    environment.after(LATE_MS, () => (this.isLate = true));
     for (const other of this.#others) this.endpoint.learn(robotId(other), other);
   }
 
@@ -105,7 +105,7 @@ class EachArrivesOnce implements Invariant<Talker, number> {
 }
 
 const system: System<Uint8Array, number, Talker> = {
-  create: (surroundings) => new Talker(surroundings),
+  create: (environment) => new Talker(environment),
   operation: (random) => randomBelow(random, 100),
   invariants: () => [new EachArrivesOnce()],
   converged: (nodes) => nodes.every(({ isLate }) => isLate),
@@ -120,9 +120,9 @@ test("between two lives each message arrives once, whatever else happens", () =>
     // A transport is given a clock that only goes forward.
     const rules = scenario.plan.rules.filter(({ kind }) => !kind.startsWith("clock"));
     const plan = { ...scenario.plan, rules };
-    const { violations, lives } = simulate({ ...scenario, plan, convergenceRoundsMax: 400 });
+    const { violations, generations } = simulate({ ...scenario, plan, convergenceRoundsMax: 400 });
     expect(violations, `seed ${seed}`).toEqual([]);
-    deaths += lives - scenario.robots;
+    deaths += generations - scenario.robots;
   }
   expect(deaths).toBeGreaterThan(10);
 });

@@ -10,7 +10,7 @@ import { openUdpTransport, type PeerInfo } from "../../../../robots/transport/ud
 
 export interface PeerSettings {
   readonly name: string;
-  readonly life: string;
+  readonly generation: string;
   readonly port: number;
   /** One byte, repeated. */
   readonly key: number;
@@ -26,17 +26,17 @@ export type PeerReport =
   | { readonly is: "met"; readonly peer: PeerInfo }
   | { readonly is: "received"; readonly text: string };
 
-const { name, life, port, key } = JSON.parse(process.argv[2]!) as PeerSettings;
+const { name, generation, port, key } = JSON.parse(process.argv[2]!) as PeerSettings;
 const transport = await openUdpTransport({
   self: robotId(name),
-  life,
+  generation,
   port,
   keys: [keyOf(key)],
   through: (inner) =>
     new FaultyTransport({
       inner,
       plan: { rules: [{ kind: "loss", rate: 0.3 }] },
-      seed: `${name}-${life}`,
+      seed: `${name}-${generation}`,
       timers: REAL_TIME,
       startedAtMs: 0,
     }),

@@ -31,7 +31,7 @@ class Peer {
   /** The lives that it has met, `name-life`. */
   get met(): string[] {
     return this.#reports.flatMap((report) => {
-      return report.is === "met" ? [`${report.peer.id}-${report.peer.life}`] : [];
+      return report.is === "met" ? [`${report.peer.id}-${report.peer.generation}`] : [];
     });
   }
 
@@ -62,15 +62,15 @@ async function talk(a: Peer, b: Peer, about: string): Promise<void> {
 }
 
 test("two processes talk through restarts and changes of the key", async () => {
-  const a = new Peer({ name: "a", life: "1", port: 0, key: 1 });
-  const first = new Peer({ name: "b", life: "1", port: 0, key: 1 });
+  const a = new Peer({ name: "a", generation: "1", port: 0, key: 1 });
+  const first = new Peer({ name: "b", generation: "1", port: 0, key: 1 });
   const address = await first.address();
   a.tell({ do: "greet", address });
   await eventually(() => a.met.includes("b-1") && first.met.includes("a-1"));
   await talk(a, first, "before");
 
   first.kill();
-  const b = new Peer({ name: "b", life: "2", port: Number(address.split(":")[1]), key: 1 });
+  const b = new Peer({ name: "b", generation: "2", port: Number(address.split(":")[1]), key: 1 });
   await b.address();
   // It knows nobody. That a message for its last life comes makes it ask whose that was.
   a.tell({ do: "send", to: "b", texts: ["who is there?"] });
@@ -83,7 +83,7 @@ test("two processes talk through restarts and changes of the key", async () => {
       await talk(a, b, `${change} ${peer === a ? "a" : "b"}`);
     }
   }
-  const late = new Peer({ name: "c", life: "1", port: 0, key: 1 });
+  const late = new Peer({ name: "c", generation: "1", port: 0, key: 1 });
   late.tell({ do: "greet", address });
   await talk(a, b, "without c");
   expect(late.met).toEqual([]);

@@ -28,7 +28,7 @@ interface Ear {
 }
 
 async function open(name: string, options: Partial<UdpTransportOptions> = {}): Promise<Ear> {
-  const transport = await openUdpTransport({ self: name, life: "1", ...options });
+  const transport = await openUdpTransport({ self: name, generation: "1", ...options });
   opened.push(transport);
   const ear: Ear = { transport, texts: [], met: [] };
   transport.onPeer((peer) => ear.met.push(peer));
@@ -66,8 +66,8 @@ test.each([
   const port = b.transport.address.split(":").at(-1)!;
   a.transport.greet(`${name}:${port}`);
   await eventually(() => a.met.length === 1 && b.met.length === 1);
-  expect(a.met).toEqual([{ id: "b", life: "1", address: b.transport.address }]);
-  expect(b.met).toEqual([{ id: "a", life: "1", address: a.transport.address }]);
+  expect(a.met).toEqual([{ id: "b", generation: "1", address: b.transport.address }]);
+  expect(b.met).toEqual([{ id: "a", generation: "1", address: a.transport.address }]);
   await b.transport.send(robotId("a"), Buffer.from("hello"));
   await eventually(() => a.texts.length > 0);
   expect(a.texts).toEqual(["b: hello"]);

@@ -5,7 +5,7 @@
  */
 import type {
   SystemNode,
-  SystemSurroundings,
+  SystemEnvironment,
 } from "../../../../../coordinator/simulator/world/system/system.ts";
 import { SimulatedRedis } from "./simulated_redis.ts";
 
@@ -31,10 +31,10 @@ export type HostMessage = Command | Reply;
 export class RedisNode implements SystemNode<HostMessage, unknown> {
   /** When it heard of each host for the last time. */
   readonly heardMs = new Map<string, number>();
-  readonly #world: SystemSurroundings<HostMessage>;
+  readonly #world: SystemEnvironment<HostMessage>;
   readonly #redis: SimulatedRedis;
 
-  constructor(world: SystemSurroundings<HostMessage>) {
+  constructor(world: SystemEnvironment<HostMessage>) {
     this.#world = world;
     this.#redis = new SimulatedRedis(world.nowMs);
   }

@@ -13,7 +13,7 @@ import { COMMAND_TIMEOUT_MS } from "../../../../../robots/redis/connect.ts";
 import { LEASE_MS, RENEW_MS } from "../../../../../coordinator/run/host/leases.ts";
 import type {
   SystemNode,
-  SystemSurroundings,
+  SystemEnvironment,
 } from "../../../../../coordinator/simulator/world/system/system.ts";
 import type { RobotId } from "../../../../../robots/engine/ids.ts";
 import type { Cancel } from "../../../../../robots/engine/surroundings.ts";
@@ -65,7 +65,7 @@ export class SimulatedHost implements SystemNode<HostMessage, Operation> {
   /** Each start of a process. */
   readonly starts: { readonly robot: RobotId; readonly atMs: number }[] = [];
   readonly #plan: HostPlan;
-  readonly #world: SystemSurroundings<HostMessage>;
+  readonly #world: SystemEnvironment<HostMessage>;
   readonly #name: string;
   readonly #living = new LivingHosts(LEASE_MS);
   readonly #awaited = new Map<number, { settle: (result: never) => void; cancel: Cancel }>();
@@ -75,13 +75,13 @@ export class SimulatedHost implements SystemNode<HostMessage, Operation> {
   /** When a robot was started or ended here for the last time. */
   #changedMs: number;
 
-  constructor(plan: HostPlan, world: SystemSurroundings<HostMessage>) {
+  constructor(plan: HostPlan, world: SystemEnvironment<HostMessage>) {
     this.#plan = plan;
     this.#world = world;
     this.capacity = plan.capacity;
     this.#changedMs = world.nowMs();
-    this.#commands = world.life * COMMANDS_MAX;
-    this.#name = `${world.id}/${world.life}`;
+    this.#commands = world.generation * COMMANDS_MAX;
+    this.#name = `${world.id}/${world.generation}`;
     this.robots = new HostedRobots({
       ...world,
       giveAway: (robot) =>
@@ -125,8 +125,10 @@ export class SimulatedHost implements SystemNode<HostMessage, Operation> {
     const { places, capacity } = this.#plan;
     const balance = (announced: [string, { capacity: number; beat: number }][]): void => {
       const nowMs = this.#world.nowMs();
-      const [living, dead] = [true, false].map((lives) =>
-        announced.filter(([host, { beat }]) => this.#living.lives(host, beat, nowMs) === lives),
+      const [living, dead] = [true, false].map((generations) =>
+        announced.filter(
+          ([host, { beat }]) => this.#living.generations(host, beat, nowMs) === generations,
+        ),
       ) as [typeof announced, typeof announced];
       if (dead.length > 0) this.#ask("withdraw", [dead.map(([host]) => host)], () => {});
       const loads = living.map(([id, { capacity: room }]) => ({ id, capacity: room }));
@@ -194,10 +196,10 @@ export class SimulatedHost implements SystemNode<HostMessage, Operation> {
   #process(robot: RobotId): SimulatedProcess {
     const { nowMs, after, random } = this.#world;
     const bornMs = nowMs();
-    let lives = true;
+    let generations = true;
     const exit = (): void => {
-      if (!lives) return;
-      lives = false;
+      if (!generations) return;
+      generations = false;
       this.#changed();
       if (this.robots.exited(this.robots.of(robot), nowMs() - bornMs) === "failed")
         this.#ask("giveUp", [robot], () => {});

@@ -50,18 +50,18 @@ test("begins a life with the share alone, and counts lives", () => {
   expect(robots.robot(1)).toBeUndefined();
   robots.begin(1, 2_000, 2);
   const first = robots.robot(1)!;
-  expect([first.id, first.boot, robots.boots[1]]).toEqual(["r2", 1, 1]);
+  expect([first.id, first.generation, robots.generations[1]]).toEqual(["r2", 1, 1]);
   expect([...robots.replica(1).known.values()]).toEqual(indexes(robots, 1));
   expect(robots.livedMs(1, 5_000)).toBe(3);
   const news = robots.words.map((value, index) => ({ index, value }));
-  robots.replica(1).merge(news, { from: robots.ids[0]!, boot: 1, seq: 1 });
+  robots.replica(1).merge(news, { from: robots.ids[0]!, generation: 1, seq: 1 });
   expect(robots.replica(1).known.count).toBe(10);
   robots.end(1);
   expect(robots.robot(1)).toBeUndefined();
   robots.begin(1, 9_000, 9);
   const known = robots.replica(1).known.count;
-  expect([robots.robot(1)!.boot, known]).toEqual([2, indexes(robots, 1).length]);
-  expect(robots.boots[0]).toBe(0);
+  expect([robots.robot(1)!.generation, known]).toEqual([2, indexes(robots, 1).length]);
+  expect(robots.generations[0]).toBe(0);
 });
 
 test("lets a share go only while each of its words is in another", () => {
@@ -86,13 +86,13 @@ test("shows checkers a robot as it is now", () => {
   const view = robots.view(2, () => clockMs);
   robots.begin(2, 0, 0);
   const [word] = robots.share(2);
-  expect([view.index, view.id, view.boot, view.clockMs]).toEqual([2, "r3", 1, 5]);
+  expect([view.index, view.id, view.generation, view.clockMs]).toEqual([2, "r3", 1, 5]);
   expect(view.word(word!.index)).toEqual(word!.value);
   expect(view.known.count).toBe(robots.replica(2).known.count);
   clockMs = 8;
   robots.end(2);
   robots.begin(2, 0, 0);
-  expect([view.boot, view.clockMs]).toEqual([2, 8]);
+  expect([view.generation, view.clockMs]).toEqual([2, 8]);
 });
 
 test("robots of one body are who they are, whoever was awake before", () => {
@@ -107,5 +107,5 @@ test("robots of one body are who they are, whoever was awake before", () => {
   robots.end(1);
   expect(robots.robot(1)).toBeUndefined();
   robots.begin(1, 0, 0);
-  expect([robots.robot(1)!.boot, robots.robot(0)!.boot]).toEqual([2, 1]);
+  expect([robots.robot(1)!.generation, robots.robot(0)!.generation]).toEqual([2, 1]);
 });

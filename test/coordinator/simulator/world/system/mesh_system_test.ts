@@ -23,9 +23,9 @@ test.each([
   const base = { ...DEFAULT_SCENARIO, system: "mesh", robots: 5, gossipMs: 200 };
   let deaths = 0;
   for (let seed = 1; seed <= SEEDS; seed++) {
-    const { violations, lives } = simulate(swarmScenario(base, String(seed)));
+    const { violations, generations } = simulate(swarmScenario(base, String(seed)));
     expect(violations, `seed ${seed}`).toEqual([]);
-    deaths += lives - base.robots;
+    deaths += generations - base.robots;
   }
   expect(deaths).toBeGreaterThan(SEEDS / 4);
 });

@@ -30,10 +30,10 @@ describe("a sound counter", () => {
     let deaths = 0;
     for (let seed = 1; seed <= SEEDS; seed++) {
       const scenario = scenarioOf(seed);
-      const { violations, rounds, lives } = sound(scenario);
+      const { violations, rounds, generations } = sound(scenario);
       expect(violations, `seed ${seed}`).toEqual([]);
       expect(rounds).toBeLessThanOrEqual(scenario.convergenceRoundsMax);
-      deaths += lives - scenario.robots;
+      deaths += generations - scenario.robots;
     }
     expect(deaths).toBeGreaterThan(SEEDS / 4);
   });

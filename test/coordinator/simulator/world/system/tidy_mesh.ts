@@ -8,7 +8,7 @@ import {
   type MeshNode,
   meshSystem,
 } from "../../../../../coordinator/simulator/world/system/mesh_system.ts";
-import { isEndedLives } from "../../../../../robots/crdt/lives.ts";
+import { isEndedGenerations } from "../../../../../robots/crdt/lives.ts";
 
 /** Shares of a node in a counter: that of its present life, and one that nobody had to take over. */
 const SHARES_MAX = 2;
@@ -20,14 +20,16 @@ export const tidyMesh: typeof meshSystem = {
 
 /** What is left that must go. */
 export function leftovers(nodes: readonly MeshNode[]): string[] {
-  const lives = new Set(nodes.map(({ core }) => core.state.node));
+  const generations = new Set(nodes.map(({ core }) => core.state.node));
   return nodes.flatMap(({ core: { state } }) => {
     const named = [...state.versions.seen().keys(), ...state.collected.keys()];
     const keys = [...state.keys()];
     return [
-      ...named.filter((origin) => !isEndedLives(origin) && !lives.has(origin)),
+      ...named.filter((origin) => !isEndedGenerations(origin) && !generations.has(origin)),
       ...keys.filter((key) => !state.has(key)),
-      ...keys.filter((key) => key.includes("here/") && !lives.has(state.history(key)!.stamp.node)),
+      ...keys.filter(
+        (key) => key.includes("here/") && !generations.has(state.history(key)!.stamp.node),
+      ),
       ...nodes.flatMap(({ core }) => {
         const { id } = core.membership.self;
         return keys.filter((key) => key.includes(`\0${id}.`)).slice(SHARES_MAX);
