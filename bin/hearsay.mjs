@@ -1,8 +1,8 @@
 #!/usr/bin/env node
 /**
- * The command `hearsay`. On a Node that runs TypeScript it is the program itself; on an older one
- * it hands over to the Node that npm has installed with hearsay and stands in for it: signals go
- * in, the exit code comes out.
+ * Entry point of the `hearsay` command. Runs the CLI directly on a supported Node. On an older Node
+ * it acts as a shim: it starts the Node that setup downloaded, forwards signals to it, and exits
+ * with its status.
  *
  * @module
  */
@@ -12,134 +12,132 @@ import module from "node:module";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
-import { IS_COMPILED, isModern, packagedNode, ROOT, tooOld } from "./packaged_node.mjs";
+import { cachedNode, HAS_SOURCE, isSupported, NODE_REQUIRED, ROOT } from "./runtime.mjs";
 
-const NOT_INSTALLED =
-  "hearsay: cannot start because its dependencies are not installed: run npm ci (or npm start)";
+const NOT_INSTALLED = "hearsay: dependencies are not installed; run npm ci or npm start";
 
-/** What a terminal or a supervisor sends to end us, each handed on. */
-const ENDING = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT"];
+/** Termination signals that the shim forwards. */
+const TERMINATION_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT"];
 /**
- * One Ctrl-C arrives up to three times: from the terminal, from npm and from `timeout`. Nobody
- * presses it twice this quickly.
+ * Window for ignoring repeated signals. One Ctrl-C can arrive three times: from the terminal, from
+ * npm and from `timeout`.
  */
 const SAME_SIGNAL_MS = 100;
-/** What the program gets to tidy the terminal before Ctrl-Z stops it. */
-const PREPARE_MS = 100;
-/** How often we look whether npm's shell is still there. */
-const PARENT_MS = 250;
-/** Whatever kept our own signal from ending us, this does. */
-const RAISE_MS_MAX = 500;
+/** Time allowed for restoring the terminal before Ctrl-Z suspends the process. */
+const SUSPEND_DELAY_MS = 100;
+/** Interval between checks that npm's shell is still running. */
+const PARENT_POLL_MS = 250;
+/** Delay before exiting normally if a re-raised signal does not terminate the shim. */
+const SIGNAL_TIMEOUT_MS = 500;
 
-if (!IS_COMPILED && !existsSync(join(ROOT, "node_modules"))) fail(NOT_INSTALLED);
-else if (isModern(process.version)) await run();
+if (HAS_SOURCE && !existsSync(join(ROOT, "node_modules"))) fail(NOT_INSTALLED);
+else if (isSupported(process.version)) await run();
 else {
-  const node = packagedNode();
-  if (node === undefined) fail(tooOld());
-  else standIn(node);
+  const node = cachedNode();
+  const advice = HAS_SOURCE ? "run `node bin/setup.mjs` to download one" : "upgrade Node";
+  if (node === undefined) fail(`hearsay: ${NODE_REQUIRED}; ${advice}`);
+  else runAsShim(node);
 }
 
 async function run() {
-  if (process.env.HEARSAY_SHIM === "1") endWithShim();
-  module.enableCompileCache?.(IS_COMPILED ? undefined : join(ROOT, ".cache/compile"));
+  if (process.env.HEARSAY_SHIM === "1") exitWithShim();
+  module.enableCompileCache?.(HAS_SOURCE ? join(ROOT, ".cache/compile") : undefined);
   let program;
   try {
-    program = await import(`../cli/main.${IS_COMPILED ? "js" : "ts"}`);
+    program = await import(HAS_SOURCE ? "../cli/main.ts" : "../dist/cli/main.js");
   } catch (error) {
-    // A package that is missing, not a file of ours.
+    // Only a missing package indicates an incomplete installation.
     if (error?.code !== "ERR_MODULE_NOT_FOUND" || !/Cannot find package/.test(error.message)) {
       throw error;
     }
     fail(NOT_INSTALLED);
     return;
   }
-  if (process.env.npm_lifecycle_event !== undefined) endWithParent();
-  process.stdout.once("error", lost);
+  if (process.env.npm_lifecycle_event !== undefined) exitWithParent();
+  process.stdout.once("error", onStdoutError);
   process.stdout.on("error", () => {});
   await program.main(process.argv.slice(2));
-  // The work is done, but timers of clients that were given up may still be running.
-  await Promise.all([written(process.stdout), written(process.stderr)]);
+  // Exit explicitly: abandoned clients may still have active timers.
+  await Promise.all([flush(process.stdout), flush(process.stderr)]);
   process.exit();
 }
 
-/** Resolves when everything written to `stream` so far has left. */
-function written(stream) {
+/** Resolves once all pending writes to `stream` are flushed. */
+function flush(stream) {
   return new Promise((resolve) => {
     stream.write("", () => resolve());
     stream.once("error", () => resolve());
   });
 }
 
-/** A result that cannot be written is not a result; a reader who has seen enough may leave. */
-function lost(error) {
+/** Fails the command if stdout cannot be written. EPIPE is normal, as in `hearsay ... | head`. */
+function onStdoutError(error) {
   if (error.code === "EPIPE") return;
   console.error(`hearsay: cannot write the output: ${error.message}`);
   process.exitCode = 1;
 }
 
-/** The shim that started us may be killed without a chance to tell: then its channel closes. */
-function endWithShim() {
-  // The processes that we start have no shim.
+/** Shuts down when the IPC channel closes, because the shim cannot forward SIGKILL. */
+function exitWithShim() {
+  // Child processes must not inherit the shim marker.
   delete process.env.HEARSAY_SHIM;
   if (process.connected) {
-    process.on("disconnect", endCleanly);
+    process.on("disconnect", shutDown);
     process.channel.unref();
   } else {
-    endCleanly();
+    shutDown();
   }
 }
 
-/** npm hands a signal on to its shell alone, which dies of it without a word to us. */
-function endWithParent() {
+/** Shuts down when the parent exits. npm signals only its shell, which does not forward signals. */
+function exitWithParent() {
   const parent = process.ppid;
   const watch = setInterval(() => {
     if (process.ppid === parent) return;
     clearInterval(watch);
-    endCleanly();
-  }, PARENT_MS);
+    shutDown();
+  }, PARENT_POLL_MS);
   watch.unref();
 }
 
-/** The program cleans up on SIGTERM. */
-function endCleanly() {
+/** Triggers the CLI's graceful shutdown. */
+function shutDown() {
   process.kill(process.pid, "SIGTERM");
 }
 
 /**
- * Runs this script on `node`, in a session of its own. A terminal sends Ctrl-C to its whole
- * foreground group, so a child in our group would get it once from there and once from us, and no
- * way to tell `kill -INT` from Ctrl-C would make it exactly once. Like this all signals come to us
- * alone and we hand on each of them once.
+ * Runs this script on `node` in a new session. A terminal sends Ctrl-C to its whole foreground
+ * process group, so a child in the shim's group would receive every forwarded signal twice.
  */
-function standIn(node) {
+function runAsShim(node) {
   const windows = process.platform === "win32";
   const script = fileURLToPath(import.meta.url);
   const child = spawn(node, [script, ...process.argv.slice(2)], {
     stdio: ["inherit", "inherit", "inherit", "ipc"],
     env: { ...process.env, HEARSAY_SHIM: "1" },
-    // On Windows that would open a console; there Ctrl-C reaches both and is not handed on.
+    // On Windows, detaching opens a new console, so the child receives Ctrl-C directly instead.
     detached: !windows,
   });
 
   const last = new Map();
-  const handOn = (signal) => {
+  const forward = (signal) => {
     const nowMs = performance.now();
     if (nowMs - (last.get(signal) ?? -Infinity) < SAME_SIGNAL_MS) return;
     last.set(signal, nowMs);
     if (!windows) child.kill(signal);
   };
-  for (const signal of ENDING) process.on(signal, handOn);
+  for (const signal of TERMINATION_SIGNALS) process.on(signal, forward);
   if (!windows) {
-    // Job control and the size of the terminal reach only our group, too.
+    // The detached child also misses job-control and resize signals.
     process.on("SIGWINCH", () => child.kill("SIGWINCH"));
     process.on("SIGCONT", () => child.kill("SIGCONT"));
     process.on("SIGTSTP", () => {
-      // First the one that it may prepare for, by giving the cursor back, then the one that works.
+      // SIGTSTP lets the child restore the cursor; SIGSTOP then suspends it.
       child.kill("SIGTSTP");
       setTimeout(() => {
         child.kill("SIGSTOP");
         process.kill(process.pid, "SIGSTOP");
-      }, PREPARE_MS);
+      }, SUSPEND_DELAY_MS);
     });
   }
 
@@ -150,9 +148,9 @@ function standIn(node) {
     if (signal === null) {
       process.exit(code);
     }
-    // Whoever waits for us shall see the same end.
-    for (const name of ENDING) process.off(name, handOn);
-    setTimeout(() => process.exit(1), RAISE_MS_MAX);
+    // Re-raise the signal so that the parent process sees the child's termination status.
+    for (const name of TERMINATION_SIGNALS) process.off(name, forward);
+    setTimeout(() => process.exit(1), SIGNAL_TIMEOUT_MS);
     process.kill(process.pid, signal);
   });
 }

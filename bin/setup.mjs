@@ -1,62 +1,55 @@
 /**
- * Makes a fresh clone ready: npm runs it before `npm start`, `npm test` and others. When everything
- * is in place it only compares two files. Plain JavaScript, as an old Node runs it; it writes to
- * stderr alone, as `npm start -- --json` prints JSON on stdout.
+ * Prepares a clone: installs dependencies if they differ from the lockfile, then selects a Node.
+ * npm runs it before `npm start` and `npm test`. Plain JavaScript, because Node 20 runs it. It
+ * writes only to stderr, so that `npm start -- --json` keeps stdout for the result.
  *
  * @module
  */
-import { spawnSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 
-import { isModern, packagedNode, ROOT, tooOld } from "./packaged_node.mjs";
+import { npmCommand, ROOT } from "./runtime.mjs";
+import { selectNode } from "./select_node.mjs";
 
-/**
- * What npm has installed. npm writes it when all the rest is done, so it is also the mark of a
- * complete installation, whoever has started it.
- */
+/** npm writes this hidden lockfile last, so it also marks a complete installation. */
 const INSTALLED = join(ROOT, "node_modules/.package-lock.json");
-const WANTED = join(ROOT, "package-lock.json");
+const LOCKFILE = join(ROOT, "package-lock.json");
 
-process.exitCode = setUp();
-
-/** @returns {number} the exit code */
-function setUp() {
-  if (!isInstalled()) {
-    console.error("Installing dependencies…");
-    const problem = install();
-    if (problem !== undefined) {
-      console.error(`hearsay: cannot install its dependencies: ${problem}`);
-      return 1;
-    }
+try {
+  if (process.versions.deno === undefined) {
+    if (!isInstalled()) install();
+    selectNode();
+  } else if (!isInstalled()) {
+    // Deno runs TypeScript itself, and the machine may have neither Node nor npm.
+    execFileSync(process.execPath, ["install", "--quiet"], {
+      cwd: ROOT,
+      stdio: ["ignore", "ignore", "inherit"],
+    });
   }
-  if (isModern(process.version) || packagedNode() !== undefined) return 0;
-  console.error(tooOld());
-  return 1;
+} catch (error) {
+  console.error(`hearsay: ${error.message}`);
+  process.exitCode = 1;
 }
 
-/** Whether node_modules holds what package-lock.json asks for, as far as npm was told to. */
+/** Returns whether node_modules matches package-lock.json. Optional packages may be missing. */
 function isInstalled() {
-  const wanted = packagesOf(WANTED);
-  const installed = packagesOf(INSTALLED);
-  if (wanted === undefined || installed === undefined) return false;
-  // An image that only runs hearsay has no development tools.
-  const runsOnly = process.env.npm_lifecycle_event === "prestart";
-  for (const [path, { version, integrity, optional, dev, devOptional }] of Object.entries(wanted)) {
-    // The project itself.
-    if (path === "") continue;
-    const there = installed[path];
-    if (there === undefined) {
-      if (optional || devOptional || (dev && runsOnly)) continue;
-      return false;
-    }
-    if (there.version !== version || there.integrity !== integrity) return false;
-  }
-  return Object.keys(installed).every((path) => path in wanted);
+  const locked = readPackages(LOCKFILE);
+  const installed = readPackages(INSTALLED);
+  if (locked === undefined || installed === undefined) return false;
+  const matches = ([path, { version, integrity, optional, devOptional }]) => {
+    const actual = installed[path];
+    // The empty path is the project itself.
+    if (actual === undefined) return path === "" || optional || devOptional;
+    return actual.version === version && actual.integrity === integrity;
+  };
+  return (
+    Object.entries(locked).every(matches) && Object.keys(installed).every((path) => path in locked)
+  );
 }
 
-/** @returns {Record<string, object> | undefined} undefined when there is no such file or it is torn */
-function packagesOf(file) {
+/** Returns the packages of a lockfile, or undefined if the file is missing or incomplete. */
+function readPackages(file) {
   try {
     return JSON.parse(readFileSync(file, "utf8")).packages;
   } catch {
@@ -64,23 +57,19 @@ function packagesOf(file) {
   }
 }
 
-/** @returns {string | undefined} what went wrong */
 function install() {
-  // Killed half way, npm may leave the old mark on half of the new files.
+  console.error("Installing dependencies…");
+  // An interrupted npm could otherwise leave the old marker next to partly replaced packages.
   rmSync(INSTALLED, { force: true });
-  const args = ["ci", "--no-audit", "--no-fund", "--loglevel=error"];
-  // npm's own Node, not ours: the one in node_modules is about to be replaced.
-  const { npm_execpath: npm, npm_node_execpath: node = process.execPath } = process.env;
-  const windows = process.platform === "win32";
-  const [command, options] =
-    npm === undefined ? [windows ? "npm.cmd" : "npm", { shell: windows }] : [node, {}];
-  const { error, status, signal } = spawnSync(command, npm === undefined ? args : [npm, ...args], {
-    ...options,
+  // A clone bundles its pages on demand, so it needs development dependencies even to run.
+  const flags = "--include=dev --ignore-scripts --no-audit --no-fund --loglevel=error".split(" ");
+  const [command, args] = npmCommand(["ci", ...flags]);
+  const { error, status, signal } = spawnSync(command, args, {
     cwd: ROOT,
-    // What it says on stdout is how many packages it has added.
-    stdio: ["ignore", "ignore", 2],
+    shell: process.platform === "win32" && command === "npm",
+    stdio: ["ignore", "ignore", "inherit"],
   });
-  if (error !== undefined) return `${command}: ${error.code ?? error.message}`;
-  if (signal !== null) return `npm ci was ended by ${signal}`;
-  return status === 0 ? undefined : `npm ci failed with exit code ${status}, see above`;
+  if (status === 0) return;
+  const cause = error ? `${command}: ${error.code}` : `npm ci exited with ${status ?? signal}`;
+  throw new Error(`cannot install dependencies: ${cause}`);
 }

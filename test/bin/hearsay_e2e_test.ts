@@ -8,10 +8,10 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { eventually } from "../support/eventually.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
-/** Twice what the shim takes as one signal. */
+/** Twice the window in which the shim ignores repeated signals. */
 const APART_MS = 200;
 
-/** Stands in for the program: does what its arguments say. */
+/** A fake CLI whose behavior is selected by its arguments. */
 const MAIN = `
 export async function main(args: string[]): Promise<void> {
   const [what, value] = args;
@@ -26,7 +26,7 @@ export async function main(args: string[]): Promise<void> {
         if (name === "SIGTERM") process.exit(7);
       });
     }
-    // No test takes that long, and none that fails shall leave a process for ever.
+    // Avoid leaking the process if a test fails.
     setTimeout(() => process.exit(9), 60_000);
     console.log("pid " + process.pid);
     await new Promise(() => {});
@@ -43,13 +43,16 @@ const oldNode = (process.env["PATH"] ?? "")
     return Number(version?.[1] ?? Infinity) < 22;
   });
 
-/** The two ways to run the shim: on a Node that runs TypeScript, and on one that does not. */
+/** The current Node and, if available, one that cannot run TypeScript. */
 const NODES = [
-  ["this Node", process.execPath],
+  ["the current Node", process.execPath],
   ...(oldNode === undefined ? [] : [["an old Node", oldNode] as const]),
 ] as const;
 
-/** A project with our `bin`, a program of its own and, unless `bare`, our dependencies. */
+/**
+ * Creates a project with the real bin/ and a fake CLI. `bare` omits dependencies and the cached
+ * Node.
+ */
 function sandbox({ bare = false, main = MAIN } = {}): string {
   const root = mkdtempSync(join(tmpdir(), "hearsay-test-"));
   onTestFinished(() => rmSync(root, { recursive: true, force: true }));
@@ -57,11 +60,16 @@ function sandbox({ bare = false, main = MAIN } = {}): string {
   mkdirSync(join(root, "cli"), { recursive: true });
   writeFileSync(join(root, "cli/main.ts"), main);
   writeFileSync(join(root, "package.json"), `{ "type": "module" }`);
-  if (!bare) symlinkSync(join(ROOT, "node_modules"), join(root, "node_modules"));
+  if (!bare) {
+    symlinkSync(join(ROOT, "node_modules"), join(root, "node_modules"));
+    mkdirSync(join(root, ".cache/node"), { recursive: true });
+    symlinkSync(process.execPath, join(root, ".cache/node/node"));
+    writeFileSync(join(root, ".cache/node/current"), "node");
+  }
   return join(root, "bin/hearsay.mjs");
 }
 
-/** Starts `hearsay wait`; its output grows in `lines`, and `pid` is the program's. */
+/** Starts `hearsay wait`. Returns its output lines and the pid of the CLI process. */
 async function wait(node: string, shim: string, before: string[] = []) {
   const [command, ...args] = [...before, node, shim, "wait"];
   const child = spawn(command, args, { stdio: ["pipe", "pipe", "inherit"] });
@@ -78,7 +86,7 @@ async function wait(node: string, shim: string, before: string[] = []) {
   return { child, lines, pid };
 }
 
-/** Whether the process runs. One that has ended may wait long to be reaped when its parent died. */
+/** Returns whether the process is running. Zombies count as exited. */
 function isAlive(pid: number): boolean {
   const { stdout } = spawnSync("ps", ["-o", "stat=", "-p", String(pid)], { encoding: "utf8" });
   return /^[^Z]/.test(stdout.trim());
@@ -96,7 +104,7 @@ function pause(ms: number): Promise<void> {
 }
 
 describe.each(NODES)("hearsay on %s", (_name, node) => {
-  it("hands over arguments and gives back output and exit code", () => {
+  it("passes through arguments, output and the exit code", () => {
     const shim = sandbox();
     const { stdout, stderr } = spawnSync(node, [shim, "args", "--json", "a b"], {
       encoding: "utf8",
@@ -107,21 +115,21 @@ describe.each(NODES)("hearsay on %s", (_name, node) => {
     expect(spawnSync(node, [shim, "exit", "0"]).status).toBe(0);
   });
 
-  it("runs the program on a Node that runs TypeScript, and tells nobody of the shim", () => {
+  it("runs the CLI on a supported Node and removes the shim marker from its environment", () => {
     const { stdout } = spawnSync(node, [sandbox(), "env"], { encoding: "utf8" });
     const [version, shimmed] = stdout.trim().split(" ");
     expect(Number(/^v(\d+)/.exec(version!)![1])).toBeGreaterThanOrEqual(22);
     expect(shimmed).toBe("none");
   });
 
-  it("ends by the signal that ended the program", () => {
+  it("terminates with the signal that killed the CLI", () => {
     const shim = sandbox();
     for (const name of ["SIGKILL", "SIGTERM", "SIGINT"] as const) {
       expect(spawnSync(node, [shim, "fall", name]).signal).toBe(name);
     }
   });
 
-  it("hands on each signal once, and the exit code that the program answers with", async () => {
+  it("forwards each signal once and exits with the CLI's exit code", async () => {
     const { child, lines, pid } = await wait(node, sandbox());
     child.kill("SIGINT");
     await eventually(() => lines.includes("SIGINT"));
@@ -136,38 +144,34 @@ describe.each(NODES)("hearsay on %s", (_name, node) => {
     expect(isAlive(pid)).toBe(false);
   });
 
-  it("gives one line when the dependencies are not installed", () => {
+  it("prints a one-line error if dependencies are not installed", () => {
     const { status, stdout, stderr } = spawnSync(node, [sandbox({ bare: true })], {
       encoding: "utf8",
     });
     expect(status).toBe(1);
     expect(stdout).toBe("");
-    expect(stderr).toBe(
-      "hearsay: cannot start because its dependencies are not installed: run npm ci (or npm start)\n",
-    );
+    expect(stderr).toBe("hearsay: dependencies are not installed; run npm ci or npm start\n");
   });
 
-  it("gives the same line when one of them is missing", () => {
+  it("prints a one-line error if a single dependency is missing", () => {
     const main = `import "no-such-package"; export async function main() {}`;
     const { status, stderr } = spawnSync(node, [sandbox({ main })], { encoding: "utf8" });
     expect(status).toBe(1);
-    expect(stderr).toMatch(
-      /^hearsay: cannot start because its dependencies are not installed: .*\n$/,
-    );
+    expect(stderr).toMatch(/^hearsay: dependencies are not installed; .*\n$/);
   });
 });
 
 describe.skipIf(oldNode === undefined)("hearsay on an old Node (skipped without one)", () => {
-  it("takes the program along when it is killed without a chance to tell", async () => {
+  it("stops the CLI when the shim receives SIGKILL", async () => {
     const { child, lines, pid } = await wait(oldNode!, sandbox());
     child.kill("SIGKILL");
     await eventually(() => !isAlive(pid));
-    // It has written that before it ended, but we may not have read it yet.
+    // Output can arrive after the process has exited.
     await eventually(() => lines.length > 0);
     expect(lines).toEqual(["SIGTERM"]);
   });
 
-  it("passes one SIGTERM on when the whole group gets several, as from timeout(1)", async () => {
+  it("forwards a burst of identical signals only once", async () => {
     const { child, lines } = await wait(oldNode!, sandbox(), ["setsid"]);
     const group = -child.pid!;
     for (const name of ["SIGINT", "SIGINT", "SIGINT"]) process.kill(group, name);
@@ -178,10 +182,10 @@ describe.skipIf(oldNode === undefined)("hearsay on an old Node (skipped without 
     expect(await end(child)).toBe(7);
   });
 
-  it("passes Ctrl-C on a terminal on exactly once", async (context) => {
-    if (!hasScript()) context.skip("needs script(1) of util-linux to make a terminal");
+  it("forwards a terminal's Ctrl-C exactly once", async (context) => {
+    if (!hasScript()) context.skip("requires util-linux script(1) to create a terminal");
     const shim = sandbox();
-    // With `exec`, as some shells would die of the Ctrl-C that the shim survives.
+    // Use `exec`, because some shells exit on Ctrl-C even though the shim does not.
     const command = `exec ${oldNode} ${shim} wait`;
     const child = spawn("script", ["--quiet", "--return", "--command", command, "/dev/null"], {
       env: { ...process.env, SHELL: "/bin/sh" },
@@ -202,20 +206,18 @@ describe.skipIf(oldNode === undefined)("hearsay on an old Node (skipped without 
     expect(await end(child)).toBe(7);
   });
 
-  it("says what to do when npm has installed no newer one", () => {
+  it("suggests running setup if no newer Node was downloaded", () => {
     const shim = sandbox({ bare: true });
     mkdirSync(join(shim, "../../node_modules"));
     const { status, stdout, stderr } = spawnSync(oldNode!, [shim], { encoding: "utf8" });
     expect(status).toBe(1);
     expect(stdout).toBe("");
-    expect(stderr).toMatch(
-      /^hearsay: cannot start because Node >= 22.18 is needed .*--omit=optional.*\n$/,
-    );
+    expect(stderr).toMatch(/^hearsay: Node 22.18 or newer is required, .*bin\/setup.mjs.*\n$/);
   });
 });
 
-describe("the launcher", () => {
-  it("is the program itself, also through a link", async () => {
+describe("shell launcher", () => {
+  it("execs the CLI without an extra process, also through a symlink", async () => {
     const launcher = join(sandbox(), "../hearsay");
     const link = join(launcher, "../../linked");
     symlinkSync(launcher, link);
@@ -225,25 +227,26 @@ describe("the launcher", () => {
     }
   });
 
-  it("leaves the rest to the Node on the PATH when npm has installed none", () => {
+  it("falls back to the Node on PATH before setup has run", () => {
     const launcher = join(sandbox({ bare: true }), "../hearsay");
     const { status, stderr } = spawnSync(launcher, { encoding: "utf8" });
-    expect(stderr).toMatch(/^hearsay: cannot start because its dependencies are not installed/);
+    expect(stderr).toMatch(/^hearsay: dependencies are not installed/);
     expect(status).toBe(1);
   });
 });
 
-describe("isModern", () => {
+describe("isSupported", () => {
   it.each([
     ["v20.20.2", false],
     ["v22.17.9", false],
     ["v22.18.0", true],
-    ["v23.0.0", true],
+    ["v23.5.0", false],
+    ["v23.6.0", true],
     ["v26.10.0", true],
-  ])("of %s is %s", async (version, modern) => {
-    const url = join(ROOT, "bin/packaged_node.mjs");
-    const packagedNode = (await import(url)) as { isModern(version: string): boolean };
-    expect(packagedNode.isModern(version)).toBe(modern);
+  ])("for %s returns %s", async (version, modern) => {
+    const url = join(ROOT, "bin/runtime.mjs");
+    const runtime = (await import(url)) as { isSupported(version: string): boolean };
+    expect(runtime.isSupported(version)).toBe(modern);
   });
 });
 

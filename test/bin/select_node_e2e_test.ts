@@ -1,0 +1,123 @@
+/** Tests how the `prepare` script selects a Node, using shell scripts as the download sources. */
+import { execFileSync, spawnSync } from "node:child_process";
+import { createHash } from "node:crypto";
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
+import { join } from "node:path";
+import { beforeEach, expect, it } from "vitest";
+
+import { findOnPath } from "../../robots/platform/executable.ts";
+import { tempDirectory } from "../support/hearsay.ts";
+
+const CONDA = 'while [ "$1" != --prefix ]; do shift; done; cp -R "$FIXTURE/package" "$2"';
+
+let root: string;
+
+beforeEach(() => {
+  root = realpathSync(tempDirectory());
+  cpSync(join(import.meta.dirname, "../../bin"), join(root, "bin"), { recursive: true });
+  for (const name of ["path", "package/bin"]) mkdirSync(join(root, name), { recursive: true });
+  for (const tool of ["cp", "gzip", "sleep", "tar"]) {
+    symlinkSync(findOnPath(tool, process.env)!, join(root, "path", tool));
+  }
+  writeFileSync(
+    join(root, "old.cjs"),
+    'Object.defineProperty(process, "version", { value: "v20.0.0" });',
+  );
+  writeScript("package/bin/node", 'echo v26.0.0; echo "$0"');
+  execFileSync("tar", ["-czf", "node-26.0.0.tgz", "package"], { cwd: root });
+  writeScript("path/npm", '[ "$1" = pack ] && cp "$FIXTURE/node-26.0.0.tgz" .');
+  pin(readFileSync(join(root, "node-26.0.0.tgz")));
+});
+
+function writeScript(path: string, body: string): void {
+  writeFileSync(join(root, path), `#!/bin/sh\n${body}\n`, { mode: 0o755 });
+}
+
+function pin(tarball: Buffer): void {
+  const integrity = `sha512-${createHash("sha512").update(tarball).digest("base64")}`;
+  const packages = {
+    [`${process.platform}-${process.arch}`]: { name: "node", version: "26.0.0", integrity },
+  };
+  writeFileSync(join(root, "bin/node_packages.json"), JSON.stringify(packages));
+}
+
+/** Runs the script as `npm ci` would, on a Node that reports version 20. */
+function prepare(overrides: NodeJS.ProcessEnv = {}) {
+  const env = {
+    PATH: `${root}/node_modules/.bin:${root}/path`,
+    NODE_OPTIONS: `--require ${root}/old.cjs`,
+    FIXTURE: root,
+    npm_command: "ci",
+    ...overrides,
+  };
+  return spawnSync(process.execPath, [join(root, "bin/prepare.mjs")], { env, encoding: "utf8" });
+}
+
+function linkTarget(): string {
+  return realpathSync(join(root, "node_modules/.bin/node"));
+}
+
+it("uses a supported system Node and downloads nothing", () => {
+  writeScript("path/node", 'echo v22.18.0; echo "$0"');
+  expect(prepare()).toMatchObject({
+    status: 0,
+    stdout: "",
+    stderr: `Using Node v22.18.0 (system): ${root}/path/node\n`,
+  });
+  expect(existsSync(join(root, ".cache"))).toBe(false);
+  expect(prepare()).toMatchObject({ status: 0, stderr: "" });
+});
+
+it.each(["micromamba", "mamba", "conda"])(
+  "prefers conda-forge to npm if %s is on PATH",
+  (client) => {
+    writeScript(`path/${client}`, CONDA);
+    expect(prepare().stderr).toContain(`Using Node v26.0.0 (conda-forge via ${client})`);
+    expect(linkTarget()).toContain(join(root, ".cache/node"));
+  },
+);
+
+it.each([
+  ["fails", "echo offline >&2; exit 1", "offline"],
+  ["hangs", "exec sleep 60", "timed out after 4000 ms"],
+  ["installs nothing", "exit 0", "the downloaded executable does not run"],
+])("falls back to npm if conda %s", (_, script, cause) => {
+  writeScript("path/conda", script);
+  const { stderr } = prepare({ HEARSAY_DOWNLOAD_TIMEOUT_MS: "4000" });
+  expect(stderr).toContain(`conda failed: ${cause}`);
+  expect(stderr).toContain("Using Node v26.0.0 (npm)");
+});
+
+it("rejects and deletes a tarball that does not match the pinned hash", () => {
+  pin(Buffer.from("other content"));
+  expect(prepare()).toMatchObject({
+    status: 1,
+    stderr: expect.stringContaining("integrity check failed"),
+  });
+  expect(readdirSync(join(root, ".cache/node"))).toEqual([]);
+});
+
+it("restores the link without downloading after node_modules is erased", () => {
+  prepare();
+  const target = linkTarget();
+  rmSync(join(root, "node_modules"), { recursive: true });
+  expect(prepare().stderr).toBe(`Using Node v26.0.0 (downloaded earlier): ${target}\n`);
+  expect(linkTarget()).toBe(target);
+});
+
+it("switches from the downloaded Node to the system's after an upgrade", () => {
+  expect(prepare().status).toBe(0);
+  writeScript("path/node", 'echo v24.0.0; echo "$0"');
+  prepare();
+  expect(linkTarget()).toBe(join(root, "path/node"));
+});
