@@ -1,5 +1,5 @@
 /**
- * Makes pages of everything that the package exports, from its doc comments: docs/api/index.html.
+ * Generates the API reference, docs/api/index.html, from the doc comments of the package's exports.
  *
  * @module
  */
@@ -15,22 +15,23 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, posix } from "node:path";
-import { MANIFEST, ROOT, withPublicImports } from "./entries.ts";
+import { ENTRY_SOURCES, MANIFEST, ROOT, withPublicImports } from "./entries.ts";
 
-/** Brings the generator; fetched when it is needed, because it is larger than all else together. */
+/** Provides `deno doc`. Fetched on demand because it is larger than all dependencies combined. */
 const DENO = "deno@2.9.6";
 
 const directory = mkdtempSync(join(tmpdir(), "hearsay-api-"));
 try {
-  for (const room of ["robots", "coordinator", "apps", "cli", "proto", "package.json"])
-    cpSync(join(ROOT, room), join(directory, room), { recursive: true });
+  for (const source of ["robots", "coordinator", "apps", "cli", "proto", "package.json"])
+    cpSync(join(ROOT, source), join(directory, source), { recursive: true });
   symlinkSync(join(ROOT, "node_modules"), join(directory, "node_modules"));
   for (const path of globSync("{robots,coordinator,apps,cli}/**/*.ts", { cwd: directory })) {
     const file = join(directory, path);
     writeFileSync(file, withPublicImports(path, readFileSync(file, "utf8")));
   }
-  // From here it takes the names of the entries.
-  const { name, version, exports } = MANIFEST;
+  // `deno doc` reads the entry point names from deno.json.
+  const { name, version } = MANIFEST;
+  const exports = ENTRY_SOURCES;
   writeFileSync(
     join(directory, "deno.json"),
     JSON.stringify({ name: `@${name}/${name}`, version, exports }),
@@ -42,7 +43,7 @@ try {
     cwd: directory,
     stdio: "inherit",
   });
-  // Its own examples of use know only the names in deno.json.
+  // The generated import snippets omit the package name, so add it.
   const names = Object.keys(exports).map((entry) => posix.normalize(entry));
   const usage = new RegExp(
     `(?<=from &quot;)(${names.join("|").replace(".", "\\.")})(?=&quot;)`,

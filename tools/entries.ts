@@ -1,5 +1,5 @@
 /**
- * The entries of the package, and by which of them other programs reach a module.
+ * Maps source modules to the package entry points that export them.
  *
  * @module
  */
@@ -8,35 +8,37 @@ import { join, posix } from "node:path";
 
 export const ROOT: string = join(import.meta.dirname, "..");
 
-/** What users need to know of package.json. */
-export interface Manifest {
+/** The fields of package.json that the tools read. */
+interface Manifest {
   readonly name: string;
   readonly version: string;
-  /** The module of each entry, such as `./robots/mod.ts` of `.`. */
-  readonly exports: Readonly<Record<string, string>>;
-  readonly dependencies: Readonly<Record<string, string>>;
-  readonly [field: string]: unknown;
+  readonly exports: Readonly<Record<string, { readonly "hearsay-source": string }>>;
 }
 
 export const MANIFEST: Manifest = JSON.parse(read("package.json")) as Manifest;
 
-/** Imports and exports; those of examples stand behind an asterisk. */
+/** Source module by entry point, for example `./robots/mod.ts` for `.`. */
+export const ENTRY_SOURCES: Readonly<Record<string, string>> = Object.fromEntries(
+  Object.entries(MANIFEST.exports).map(([entry, targets]) => [entry, targets["hearsay-source"]]),
+);
+
+/** Matches the specifiers of re-exports, and of imports in doc comment examples. */
 const FROM = /(?<=^(?:export|\}| *\*) .*from )"(\.[^"]+)"/gm;
 
-/** `hearsay/node` and the like, by module. */
+/** Public import name, such as `hearsay/node`, by module path. */
 const NAMES = new Map<string, string>();
 
-for (const [entry, path] of Object.entries(MANIFEST.exports)) {
+for (const [entry, path] of Object.entries(ENTRY_SOURCES)) {
   const module = posix.normalize(path);
   const name = posix.join(MANIFEST.name, entry);
   const exported = [...read(module).matchAll(FROM)].map(([, from]) => targetOf(module, from!));
   for (const each of [module, ...exported]) if (!NAMES.has(each)) NAMES.set(each, name);
 }
 
-/** The modules whose names other programs can import. */
+/** Modules that are exported through an entry point. */
 export const PUBLIC_MODULES: readonly string[] = [...NAMES.keys()];
 
-/** Lets the examples in doc comments of `module` import as other programs do. */
+/** Rewrites relative imports in the doc comment examples of `module` to public import names. */
 export function withPublicImports(module: string, source: string): string {
   return source.replaceAll(/^ *\* .*$/gm, (line) =>
     line.replace(FROM, (specifier, from: string) => {

@@ -1,8 +1,10 @@
 /**
- * Goal: what is published works for somebody who has nothing else: the library, nodes, the command, and
- * everything that its pages show. Long runs try it with every runtime that it is for.
+ * Tests the installed package in an empty project: library, types, CLI and documented examples.
+ * Long mode repeats the tests on every supported runtime.
  */
-import { existsSync, readFileSync, rmSync, symlinkSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterAll, beforeAll, describe, expect, inject, it } from "vitest";
 
@@ -10,82 +12,82 @@ import { PUBLIC_MODULES } from "../../tools/entries.ts";
 import type { RunResult } from "../../coordinator/run/observe/run_result.ts";
 import { eventually } from "../support/eventually.ts";
 import { freePorts } from "../support/free_ports.ts";
-import { examplesOf, plain, printsOf } from "../support/examples.ts";
+import { examplesOf, normalizeOutput, expectedOutputOf } from "../support/examples.ts";
 import { blocksOf } from "../support/markdown.ts";
 import { redisUrl } from "../support/redis.ts";
-import { packed, Stranger } from "../support/stranger.ts";
+import { copyProject, pack, ConsumerProject } from "../support/consumer_project.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
 
-/** As npm has them. The first is the oldest that package.json allows. */
+/** Additional Node versions, starting with the oldest supported one. */
 const NODES = inject("isLong") ? ["22.18.0", "24", "26"] : [];
 
-/** What else runs the library, and how. */
+/** Other runtimes and the arguments that run a script on them. */
 const RUNTIMES = inject("isLong") ? { deno: ["run", "--allow-all"], bun: [] } : {};
 
-/** Packages of the command line, of servers and of Redis, which programs must not load that want none of it. */
+/** CLI, server and Redis dependencies, which importing the library must not load. */
 const HEAVY = /node_modules\/(ioredis|bullmq|zod|commander|pino|hono|@hono)\//;
 
 let file: string;
-let stranger: Stranger;
-let runtimes: Stranger;
+let consumer: ConsumerProject;
+let runtimes: ConsumerProject;
 
 beforeAll(async () => {
-  file = await packed();
-  const beganMs = performance.now();
-  stranger = await Stranger.install(file);
-  const seconds = ((performance.now() - beganMs) / 1000).toFixed(1);
-  const megabytes = (stranger.installedBytes / 1e6).toFixed(1);
-  console.log(`npm install hearsay: ${megabytes} MB in ${seconds} s`);
+  const output = mkdtempSync(join(tmpdir(), "hearsay-package-"));
+  writeFileSync(join(output, "notes.txt"), "unrelated");
+  file = await pack(output);
+
+  consumer = await ConsumerProject.install(file);
+
   const nodes = NODES.map((version) => `node-${version}@npm:node-linux-${process.arch}@${version}`);
-  runtimes = await Stranger.install(...nodes, ...Object.keys(RUNTIMES));
+  runtimes = await ConsumerProject.install(...nodes, ...Object.keys(RUNTIMES));
 });
 
 afterAll(() => {
-  stranger.remove();
+  consumer.remove();
   runtimes.remove();
   rmSync(dirname(file), { recursive: true });
 });
 
-/** The programs of a page that say what they print. */
+/** Self-contained examples that state their expected output. */
 const programs = blocks("docs/library.md", "js").filter((code) => nameOf(code) === undefined);
 
 function blocks(page: string, ...languages: string[]): string[] {
   return blocksOf(readFileSync(join(ROOT, page), "utf8"), languages);
 }
 
-/** The name that a program has in its first line, `// counter.js`. */
+/** Returns the file name in an example's first line, such as `// counter.js`. */
 function nameOf(code: string): string | undefined {
   return /^\/\/ (\S+\.m?[jt]s)\n/.exec(code)?.[1];
 }
 
-/** What a program prints, on either stream. */
-async function outputOf(code: string, work: Stranger, ...runtime: [string, ...string[]]) {
+/** Runs a program and returns its stdout and stderr. */
+async function outputOf(code: string, work: ConsumerProject, ...runtime: [string, ...string[]]) {
   work.write("program.ts", code);
   const [command, ...args] = runtime;
   const { stdout, stderr } = await work.run(command, ...args, "program.ts");
-  return plain(stdout + stderr);
+  return normalizeOutput(stdout + stderr);
 }
 
-/** What the compiler says. */
-async function complaints(work: Stranger, code: string, ...flags: string[]): Promise<string> {
+/** Type-checks a program and returns the compiler's diagnostics. */
+async function typeCheck(work: ConsumerProject, code: string, ...flags: string[]): Promise<string> {
   work.write("program.ts", code);
   const compiler = join(ROOT, "node_modules/typescript/bin/tsc");
   const all = "--strict --noEmit --skipLibCheck false --module nodenext --target es2024";
   return (await work.run("node", compiler, ...all.split(" "), ...flags, "program.ts")).stdout;
 }
 
-describe.each(["of these tests", ...NODES])("on the Node %s", (version) => {
-  const fresh = (): Stranger =>
+describe.each(["current", ...NODES])("on Node %s", (version) => {
+  const fresh = (): ConsumerProject =>
     NODES.includes(version)
-      ? stranger.fresh(join(runtimes.directory, `node_modules/node-${version}/bin`))
-      : stranger.fresh();
+      ? consumer.fresh(join(runtimes.directory, `node_modules/node-${version}/bin`))
+      : consumer.fresh();
 
   it.each(programs)("docs/library.md: %s", async (code) => {
-    expect(await outputOf(code, fresh(), "node")).toBe(plain(printsOf(code)));
+    expect(await outputOf(code, fresh(), "node")).toBe(normalizeOutput(expectedOutputOf(code)));
   });
 
-  it("docs/nodes.md shows nodes that pass their tests, and hearsay serve shows these", async () => {
+  it("the nodes in docs/nodes.md pass their tests and appear in hearsay serve", async () => {
     const work = fresh();
     for (const code of blocks("docs/nodes.md", "js", "ts")) work.write(nameOf(code)!, code);
     const commands = blocks("docs/nodes.md", "sh").filter((line) => line.startsWith("npx"));
@@ -96,7 +98,7 @@ describe.each(["of these tests", ...NODES])("on the Node %s", (version) => {
       expect(stdout).toMatch(/^VALID /);
       expect(code).toBe(0);
     }
-    const command = join(stranger.directory, "node_modules/.bin/hearsay");
+    const command = join(consumer.directory, "node_modules/.bin/hearsay");
     const served = work.start([command, "serve", "--port", "0"]);
     await eventually(() => served().includes("\n"));
     const page = await fetch(/http\S+/.exec(served())![0]);
@@ -111,9 +113,10 @@ describe.each(["of these tests", ...NODES])("on the Node %s", (version) => {
     const { winner, file: written } = JSON.parse(stdout) as RunResult;
     expect(winner).toMatch(/^r\d+$/);
     expect(existsSync(written!)).toBe(true);
+    expect(existsSync(join(dirname(written!), "report.html"))).toBe(true);
   });
 
-  it("hearsay sim finds the bug in the system of docs/systems.md", async () => {
+  it("hearsay sim finds the bug in the example from docs/systems.md", async () => {
     const work = fresh();
     work.write("counter.ts", readFileSync(join(ROOT, "docs/examples/counter.ts"), "utf8"));
     const args = ["sim", "--system", "counter.ts", "--swarm", "--seeds", "1..100"];
@@ -122,7 +125,7 @@ describe.each(["of these tests", ...NODES])("on the Node %s", (version) => {
     expect(code).toBe(1);
   });
 
-  it("hearsay sim simulates on all cores", async () => {
+  it("hearsay sim runs a sweep in worker threads", async () => {
     const args = ["sim", "--seeds", "1..200", "--swarm"];
     const { code, stdout } = await fresh().run("npx", "hearsay", ...args);
     expect(stdout).toMatch(/^violations +none$/m);
@@ -130,17 +133,70 @@ describe.each(["of these tests", ...NODES])("on the Node %s", (version) => {
   });
 });
 
+it("packing keeps unrelated files in the output directory", () => {
+  expect(readFileSync(join(dirname(file), "notes.txt"), "utf8")).toBe("unrelated");
+});
+
+it("a clone still imports its source after a build", () => {
+  const code = `const [entry, source] = [await import("hearsay/mesh"), await import("./robots/mesh/mod.ts")];
+    process.stdout.write(String(entry.Mesh === source.Mesh));`;
+  expect(existsSync(join(ROOT, "dist/robots/mesh/mod.js"))).toBe(true);
+  expect(execFileSync(process.execPath, ["--eval", code], { cwd: ROOT, encoding: "utf8" })).toBe(
+    "true",
+  );
+});
+
+it("installs a working command and library from a git URL, without development tools", async ({
+  onTestFinished,
+}) => {
+  const cwd = copyProject();
+  const config = ["user.name=test", "user.email=test@example.com", "commit.gpgsign=false"].flatMap(
+    (setting) => ["-c", setting],
+  );
+  for (const command of ["init -q", "add .", "commit -qm test"])
+    execFileSync("git", [...config, ...command.split(" ")], { cwd });
+  const project = await ConsumerProject.install(`git+file://${cwd}`);
+  onTestFinished(() => project.remove());
+  expect(await project.run("npx", "hearsay", "--version")).toMatchObject({ code: 0 });
+  const code = `import { Mesh } from "hearsay/mesh"; console.log(typeof Mesh.open);`;
+  expect(await outputOf(code, project, "node")).toBe("function");
+  expect(project.installedBytes).toBeLessThan(60e6);
+});
+
+it("the installed command downloads Redis only with --download-redis", async () => {
+  const work = consumer.fresh();
+  const env = [
+    `PATH=${work.directory}`,
+    `XDG_CACHE_HOME=${work.directory}`,
+    "HEARSAY_REDIS_PRIVATE=1",
+  ];
+  const run = [
+    ...env,
+    process.execPath,
+    join(consumer.directory, "node_modules/.bin/hearsay"),
+    "run",
+  ];
+  const refused = await work.run("env", ...run);
+  expect(refused).toMatchObject({ code: 1, stderr: expect.stringContaining("--download-redis") });
+  // With an empty PATH, the download is attempted but finds no package manager.
+  const attempted = await work.run("env", ...run, "--download-redis");
+  expect(attempted.stderr).toContain("apt");
+  expect(attempted.stderr).not.toContain("--download-redis");
+});
+
 describe.each(Object.entries(RUNTIMES))("on %s", (name, args) => {
   it.each(programs)("docs/library.md: %s", async (code) => {
     const runtime = join(runtimes.directory, "node_modules/.bin", name);
-    expect(await outputOf(code, stranger.fresh(), runtime, ...args)).toBe(plain(printsOf(code)));
+    expect(await outputOf(code, consumer.fresh(), runtime, ...args)).toBe(
+      normalizeOutput(expectedOutputOf(code)),
+    );
   });
 });
 
 it.each(["votes.js", "redis_votes.js"])(
-  "%s of docs/library.md counts in two processes",
+  "%s from docs/library.md converges across two processes",
   async (name) => {
-    const work = stranger.fresh();
+    const work = consumer.fresh();
     const page = readFileSync(join(ROOT, "docs/library.md"), "utf8");
     const code = blocksOf(page, ["js"]).find((each) => nameOf(each) === name)!;
     work.write(name, code.replaceAll("votes:inbox", `${work.directory}:inbox`));
@@ -156,18 +212,18 @@ it.each(["votes.js", "redis_votes.js"])(
   },
 );
 
-describe("types, for strict programs that check those of packages, too", () => {
-  it("of hearsay are right, and need no others", async () => {
+describe("type declarations in strict mode without skipLibCheck", () => {
+  it("compile for the main entry point without @types/node", async () => {
     const code = `import { type Gossip, GSet, MemoryNetwork, replicate } from "hearsay";
       const network = new MemoryNetwork();
       export const gossip: Gossip = replicate(new GSet(), network.transport("a"), ["b"]);
-      // @ts-expect-error: it is no state.
+      // @ts-expect-error: not a CRDT.
       replicate({}, network.transport("a"), []);`;
-    expect(await complaints(stranger.fresh(), code)).toBe("");
+    expect(await typeCheck(consumer.fresh(), code)).toBe("");
   });
 
-  it("of all entries are right with those of Node", async () => {
-    const work = stranger.fresh();
+  it("compile for all entry points with @types/node", async () => {
+    const work = consumer.fresh();
     work.write("node_modules/.keep", "");
     for (const name of ["@types", "undici-types"])
       symlinkSync(join(ROOT, "node_modules", name), join(work.directory, "node_modules", name));
@@ -184,21 +240,21 @@ describe("types, for strict programs that check those of packages, too", () => {
       export const isOn: boolean | undefined = mesh.map<Flag>("flags").get("a")?.on;
       export const echo: NodeProgram = (node) =>
         node.on("echo", ({ body }) => ({ type: "echo_ok", echo: body["echo"] }));
-      // @ts-expect-error: it is no system.
+      // @ts-expect-error: not a system definition.
       simulateSystem({})(DEFAULT_SCENARIO);`;
-    expect(await complaints(work, code, "--types", "node")).toBe("");
+    expect(await typeCheck(work, code, "--types", "node")).toBe("");
   });
 });
 
-it("runs the examples that an editor shows", async () => {
-  const installed = join(stranger.directory, "node_modules/hearsay");
+it("runs the examples in the published type declarations", async () => {
+  const installed = join(consumer.directory, "node_modules/hearsay/dist");
   const examples = PUBLIC_MODULES.flatMap((module) => {
     const path = join(installed, module.replace(/ts$/, "d.ts"));
     return examplesOf(path, readFileSync(path, "utf8"));
   });
   expect(examples.length).toBeGreaterThan(20);
-  const outputs = examples.map(({ code }) => outputOf(code, stranger.fresh(), "node"));
-  expect(await Promise.all(outputs)).toEqual(examples.map(({ prints }) => plain(prints)));
+  const outputs = examples.map(({ code }) => outputOf(code, consumer.fresh(), "node"));
+  expect(await Promise.all(outputs)).toEqual(examples.map(({ prints }) => normalizeOutput(prints)));
 });
 
 it.each([
@@ -209,8 +265,8 @@ it.each([
   "hearsay/redis",
   "hearsay/simulation",
   "hearsay/udp",
-])("importing %s loads no more than it needs", async (entry) => {
-  const work = stranger.fresh();
+])("importing %s loads no CLI, server or Redis dependency", async (entry) => {
+  const work = consumer.fresh();
   work.write(
     "program.js",
     `import { registerHooks } from "node:module";

@@ -1,0 +1,1 @@
+export * from "../robots/transport/http/http_transport.ts";

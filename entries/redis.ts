@@ -1,0 +1,1 @@
+export * from "../robots/transport/redis/redis_streams.ts";

@@ -1,0 +1,1 @@
+export * from "../robots/transport/udp/udp_transport.ts";

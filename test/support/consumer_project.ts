@@ -1,0 +1,140 @@
+/**
+ * Temporary projects that install hearsay the way a user does.
+ *
+ * @module
+ */
+import { execFile, execFileSync, spawn } from "node:child_process";
+import {
+  cpSync,
+  existsSync,
+  globSync,
+  mkdirSync,
+  mkdtempSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
+import { delimiter, dirname, join } from "node:path";
+import { promisify } from "node:util";
+import { onTestFinished } from "vitest";
+
+const ROOT = join(import.meta.dirname, "../..");
+
+const INHERITED_VARIABLES =
+  /^(npm_(?!config_registry)|HEARSAY_|REDIS_URL$|VITEST|NODE_OPTIONS$|FORCE_COLOR$)/;
+
+/** Timeout for one command. */
+const RUN_MS_MAX = 300_000;
+
+export interface CommandResult {
+  readonly code: number;
+  readonly stdout: string;
+  readonly stderr: string;
+}
+
+/** Runs `npm run package` into `directory` and returns the path of the tarball. */
+export async function pack(directory: string): Promise<string> {
+  const args = [join(ROOT, "tools/package.ts"), directory];
+  await promisify(execFile)(process.execPath, args, { env: cleanEnv() });
+  return join(directory, globSync("*.tgz", { cwd: directory })[0]!);
+}
+
+/** Copies the working tree, without ignored files, to a directory that is removed after the test. */
+export function copyProject(): string {
+  const directory = mkdtempSync(join(tmpdir(), "hearsay-clone-"));
+  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+  const args = ["ls-files", "--cached", "--others", "--exclude-standard"];
+  const paths = execFileSync("git", args, { cwd: ROOT, encoding: "utf8" }).trim().split("\n");
+  for (const path of paths) {
+    if (existsSync(join(ROOT, path))) cpSync(join(ROOT, path), join(directory, path));
+  }
+  return directory;
+}
+
+export class ConsumerProject {
+  readonly directory: string;
+  /** Directory of the `node` executable. */
+  readonly #bin: string;
+
+  private constructor(directory: string, bin: string = dirname(process.execPath)) {
+    this.directory = directory;
+    this.#bin = bin;
+  }
+
+  /** Creates a project and installs packages, given as tarballs, git URLs or names. */
+  static async install(...packages: string[]): Promise<ConsumerProject> {
+    const project = new ConsumerProject(mkdtempSync(join(tmpdir(), "hearsay-consumer-")));
+    project.write("package.json", '{ "type": "module" }\n');
+    if (packages.length > 0) {
+      const { code, stderr } = await project.run(
+        "npm",
+        "install",
+        "--no-audit",
+        "--prefer-offline",
+        ...packages,
+      );
+      if (code !== 0) throw new Error(stderr);
+    }
+    return project;
+  }
+
+  /**
+   * Creates a subdirectory that resolves the same packages and is removed after the test.
+   *
+   * @param bin Directory of an alternative `node` executable.
+   */
+  fresh(bin?: string): ConsumerProject {
+    const directory = mkdtempSync(join(this.directory, "work-"));
+    onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+    return new ConsumerProject(directory, bin);
+  }
+
+  write(path: string, text: string): void {
+    mkdirSync(dirname(join(this.directory, path)), { recursive: true });
+    writeFileSync(join(this.directory, path), text);
+  }
+
+  /** Runs a program. A nonzero exit code is returned, not thrown. */
+  async run(command: string, ...args: string[]): Promise<CommandResult> {
+    const options = { cwd: this.directory, env: cleanEnv(this.#bin), timeout: RUN_MS_MAX };
+    try {
+      const { stdout, stderr } = await promisify(execFile)(command, args, options);
+      return { code: 0, stdout, stderr };
+    } catch (error) {
+      const { code, stdout, stderr } = error as Error & Partial<CommandResult>;
+      if (typeof code !== "number") throw error;
+      return { code, stdout: stdout!, stderr: stderr! };
+    }
+  }
+
+  /**
+   * Starts `node ARGS` until the test finishes. Returns a function that reads the output so far.
+   */
+  start(args: readonly string[], env: Record<string, string> = {}): () => string {
+    const options = { cwd: this.directory, env: { ...cleanEnv(this.#bin), ...env } };
+    const child = spawn(join(this.#bin, "node"), args, options);
+    onTestFinished(() => void child.kill("SIGKILL"));
+    let printed = "";
+    for (const stream of [child.stdout, child.stderr])
+      stream.on("data", (data: Buffer) => (printed += data.toString()));
+    return () => printed;
+  }
+
+  /** Total size of node_modules. */
+  get installedBytes(): number {
+    const paths = globSync("node_modules/**/*", { cwd: this.directory });
+    const files = paths.map((path) => statSync(join(this.directory, path)));
+    return files.reduce((sum, file) => sum + (file.isFile() ? file.size : 0), 0);
+  }
+
+  remove(): void {
+    rmSync(this.directory, { recursive: true, force: true });
+  }
+}
+
+/** Returns the environment without variables set by npm, vitest or the test setup. */
+function cleanEnv(bin: string = dirname(process.execPath)): NodeJS.ProcessEnv {
+  const kept = Object.entries(process.env).filter(([name]) => !INHERITED_VARIABLES.test(name));
+  return { ...Object.fromEntries(kept), PATH: `${bin}${delimiter}${process.env["PATH"] ?? ""}` };
+}

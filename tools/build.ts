@@ -1,0 +1,33 @@
+/**
+ * Compiles the sources into dist/, with type declarations, source maps and page bundles. Only the
+ * installed package uses the result; see entries/README.md.
+ *
+ * @module
+ */
+import { execFileSync } from "node:child_process";
+import { cpSync, globSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { ROOT, withPublicImports } from "./entries.ts";
+
+const DIST = join(ROOT, "dist");
+
+/** Runtime files that the compiler does not emit. */
+const ASSETS = ["{apps,coordinator}/**/*.css", "proto/gen/*"];
+
+/** Extensions that the compiler does not rewrite: in `new URL()` and in declaration files. */
+const TS_EXTENSIONS = /(?<=new URL\(\s*"[^"]+|(?:from |import\()"\.[^"]+)\.ts(?=")/g;
+
+rmSync(DIST, { recursive: true, force: true });
+runScript("node_modules/typescript/bin/tsc", "--project", "tsconfig.package.json");
+for (const path of globSync("**/*.{js,d.ts}", { cwd: DIST })) {
+  const file = join(DIST, path);
+  const source = path.replace(/\.(js|d\.ts)$/, ".ts");
+  const text = withPublicImports(source, readFileSync(file, "utf8"));
+  writeFileSync(file, text.replaceAll(TS_EXTENSIONS, ".js"));
+}
+for (const path of globSync(ASSETS, { cwd: ROOT })) cpSync(join(ROOT, path), join(DIST, path));
+runScript("tools/bundle_pages.ts", DIST);
+
+function runScript(...args: string[]): void {
+  execFileSync(process.execPath, args, { cwd: ROOT, stdio: "inherit" });
+}

@@ -1,0 +1,40 @@
+/**
+ * Prebuilds the page scripts for the npm package and the Docker image, which have no bundler.
+ *
+ * ```sh
+ * node tools/bundle_pages.ts OUT_ROOT
+ * ```
+ *
+ * @module
+ */
+import { mkdir, writeFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { bundleScript, prebuiltPath } from "../coordinator/ui/web/page_script.ts";
+
+const ROOT = join(import.meta.dirname, "..");
+
+/** Every module that is passed to `loadPageScript`. */
+const PAGE_ENTRIES = [
+  "apps/chat/client.ts",
+  "apps/scores/client/main.ts",
+  "coordinator/ui/web/client/live.ts",
+  "coordinator/ui/web/client/report.ts",
+  "coordinator/workbench/page/client/main.ts",
+];
+
+/** Bundles each page script from this clone into `outRoot`, which mirrors the source tree. */
+export async function bundlePages(outRoot: string): Promise<void> {
+  for (const entry of PAGE_ENTRIES) {
+    const target = join(outRoot, prebuiltPath(entry));
+    await mkdir(dirname(target), { recursive: true });
+    await writeFile(target, await bundleScript(join(ROOT, entry)));
+  }
+}
+
+if (import.meta.main) {
+  const [outRoot] = process.argv.slice(2);
+  if (outRoot === undefined) {
+    console.error("usage: node tools/bundle_pages.ts OUT_ROOT");
+    process.exitCode = 2;
+  } else await bundlePages(outRoot);
+}
