@@ -1,22 +1,21 @@
-# One Redis, robots that wait for a run, and a coordinator that deals a secret to them and watches.
+# Runs Redis, ten robots, and a coordinator that distributes a secret and monitors the run.
 #
-#   docker compose up                               a run of ten robots; again: the next run
-#   docker compose run --rm live                    the same, with the live view
-#   docker compose logs                             what everybody said
-#   docker compose cp robot:/data/. results         what the winners wrote
-#   docker compose down                             the end of it; the results stay
+#   docker compose up                               start a run; repeat for the next one
+#   docker compose run --rm live                    start a run with the live terminal view
+#   docker compose logs                             show the logs of all services
+#   docker compose cp robot:/data/. results         copy the winners' files
+#   docker compose down                             stop everything; results are kept
 #
-# docs/docker.md has the settings, and how a second machine joins.
+# See docs/docker.md for settings and for adding a second machine.
 name: hearsay
 
 x-hearsay: &hearsay
   image: hearsay:0.1.0
-  # It is built here and nowhere else.
+  # The image is built locally and is not published.
   pull_policy: never
-  # Without it hearsay kill, pauses and kill -9 from within would not reach a robot: it would be
-  # process 1, which ignores them.
+  # Keep the robot from being PID 1, which ignores SIGKILL and SIGSTOP from inside the container.
   init: true
-  # Nothing but the results is ever written.
+  # Only the results volume needs to be writable.
   read_only: true
   cap_drop: ["ALL"]
   security_opt: ["no-new-privileges:true"]
@@ -25,49 +24,47 @@ x-hearsay: &hearsay
 services:
   redis:
     image: redis:7.4.7-alpine
-    # The user redis of this image.
+    # The image's redis user.
     user: "999:1000"
     read_only: true
     cap_drop: ["ALL"]
     security_opt: ["no-new-privileges:true"]
     restart: unless-stopped
-    # So `up` shows the coordinator alone, and ends with it.
+    # `up` attaches only to the coordinator and exits when it does.
     attach: false
     command:
       - redis-server
-      # Nothing is kept on disk: whoever takes part in a run tells an empty Redis what it knows.
+      # No persistence: running processes restore their state after a Redis restart.
       - --save
       - ""
       - --appendonly
       - "no"
       - --maxmemory-policy
       - noeviction
-      # BullMQ's timing follows it: the default of 10 makes ticks up to 100 ms late.
+      # At the default hz of 10, BullMQ ticks are up to 100 ms late.
       - --hz
       - "100"
       - --requirepass
       - "${HEARSAY_REDIS_PASSWORD:-}"
-    # Instead of the volume that the image asks for.
+    # Avoid the anonymous volume that the image declares.
     tmpfs: ["/data"]
     healthcheck:
-      # Any answer will do, also one that asks for a password.
+      # A NOAUTH reply also counts as healthy.
       test: ["CMD", "redis-cli", "ping"]
       start_period: 1m
       start_interval: 500ms
       interval: 10m
-    # Only this machine can reach it, unless it is told otherwise.
-    ports: ["${HEARSAY_REDIS_BIND:-127.0.0.1}:${HEARSAY_REDIS_PORT:-6379}:6379"]
-    configs: ["access"]
+    # Loopback only. docker-compose.remote.yml publishes the port to other machines.
+    ports: ["127.0.0.1:${HEARSAY_REDIS_PORT:-6379}:6379"]
 
   robot:
     <<: *hearsay
-    # Here alone: two builds of one image at a time disturb each other.
+    # Only this service builds the image, because concurrent builds of one tag conflict.
     build: .
-    # Each container takes one place in a run, and waits for the next run when it has ended.
+    # Each container claims one slot in a run, then waits for the next run.
     command: ["robot", "demo", "--again"]
     scale: ${HEARSAY_ROBOTS:-10}
-    # A robot whose process dies is started again and takes its own place. After docker kill it is
-    # not, as Docker takes that for a stop by hand.
+    # A crashed robot restarts and reclaims its slot. Docker treats `docker kill` as a manual stop.
     restart: on-failure
     attach: false
     environment:
@@ -75,17 +72,17 @@ services:
 
   coordinator: &coordinator
     <<: *hearsay
-    # It hosts no robots itself.
+    # The coordinator hosts no robots.
     command: ["run", "--run", "demo", "--again", "--hosted", "0"]
     restart: "no"
     environment:
       HEARSAY_REDIS: ${HEARSAY_REDIS:-redis://:${HEARSAY_REDIS_PASSWORD:-}@redis:6379}
       HEARSAY_ROBOTS: ${HEARSAY_ROBOTS:-10}
-      # Containers take their time to start on a busy machine.
+      # Containers can be slow to start on a busy machine.
       HEARSAY_TIMEOUT_MS: ${HEARSAY_TIMEOUT_MS:-300000}
       HEARSAY_FAULTS: ${HEARSAY_FAULTS:+/faults}
       HEARSAY_SECRET_FILE: ${HEARSAY_SECRET_FILE:+/secret}
-      # As they are, if they are set.
+      # Passed through from the host environment when set.
       HEARSAY_SECRET:
       HEARSAY_CHUNK_BYTES:
       HEARSAY_COPIES:
@@ -104,12 +101,12 @@ services:
       HEARSAY_JSON:
       HEARSAY_LOG_LEVEL:
     configs: ["faults", "secret"]
-    # Compose does not notice that another file is meant, and would start the old container again.
+    # Compose ignores a changed config path; a changed label makes it recreate the container.
     labels: ["faults=${HEARSAY_FAULTS:-}", "secret=${HEARSAY_SECRET_FILE:-}"]
-    # One after the other: when Redis is refused, no half-made coordinator is left in the way.
+    # Start Redis first, so that a failure there leaves no partly created coordinator.
     depends_on: ["redis"]
 
-  # Not part of `up`: a coordinator to be run on a terminal, which starts the others if need be.
+  # An interactive coordinator for `docker compose run`; `up` does not start it.
   live:
     <<: *coordinator
     profiles: ["live"]
@@ -120,9 +117,6 @@ services:
         condition: service_started
 
 configs:
-  # Only a way to fail: without a password there is no such file, and Docker says so in one line.
-  access:
-    file: LICENSE${HEARSAY_REDIS_BIND:+/HEARSAY_REDIS_BIND needs HEARSAY_REDIS_PASSWORD${HEARSAY_REDIS_PASSWORD:+/..}}
   faults:
     file: ${HEARSAY_FAULTS:-/dev/null}
   secret:

@@ -1,59 +1,69 @@
 #!/usr/bin/env bash
-# Runs docker-compose.yml on a real engine as people do: a first `up` from nothing, a second one, robots that are
-# killed and paused in the middle of a run, a mistaken setting, `down`. It removes the image and the results first.
-#
-#   test/docker/check.sh        some minutes, most of them for the image
+# Tests docker-compose.yml on a real engine: a first and second `up`, killed robots, an invalid
+# setting, `down`, and the remote override. Deletes the image and earlier results first.
+# Takes a few minutes, mostly to build the image.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
-# Far beyond what a busy machine needs: nothing here waits for ever.
+# The timeout only guards against hangs.
 compose() { timeout 900 docker compose "$@"; }
-say() { echo "== $*"; }
+step() { echo "== $*"; }
 fail() {
   echo "FAILED: $*" >&2
   compose logs --tail 50 >&2
   exit 1
 }
-eventually() { # COMMAND…; until it succeeds
+eventually() { # Retries a command until it succeeds.
   for _ in {1..300}; do
     if "$@" >/dev/null 2>&1; then return; fi
     sleep 1
   done
-  fail "never: $*"
+  fail "timed out: $*"
 }
-hearsay() { compose exec -T robot hearsay "$@"; }
-results() { # how many winners have written the very secret
+hearstep() { compose exec -T robot hearstep "$@"; }
+results() { # Counts the result files that contain the secret.
   compose exec -T robot sh -c 'cat /data/demo-*/secret.txt | grep -c "that is the whole trick, and it is enough."'
 }
-later_life() { hearsay status demo --json | grep -Eq "\"robot\":\"$1\"[^}]*\"generation\":([2-9]|1[0-9])"; }
-win() { # WHAT; an `up` that ends by itself, with a winner
-  say "$1"
+has_restarted() { hearstep status demo --json | grep -Eq "\"robot\":\"$1\"[^}]*\"generation\":([2-9]|1[0-9])"; }
+win() { # Runs `up` and expects a winner. $1 names the step.
+  step "$1"
   compose up 2>&1 | tee "$log"
-  grep -q "has the secret, byte for byte" "$log" || fail "$1: nobody won"
+  grep -q "reconstructed the secret" "$log" || fail "$1: no winner"
 }
 
 log=$(mktemp)
 trap 'rm -f "$log"; compose down --volumes >/dev/null 2>&1' EXIT
 compose down --volumes --rmi local
-docker image rm --force hearsay:0.1.0 2>/dev/null || true
+docker image rm --force hearstep:0.1.0 2>/dev/null || true
 
-win "first up, from nothing"
+win "first up, including the build"
 win "second up"
+compose exec -T robot sh -c 'ls /data/demo-*/report.html' || fail "no report was written"
 [ "$(results)" = 2 ] || fail "each run must keep its result"
 
-say "robots that die in the middle of a run"
+step "robots killed during a run"
 HEARSAY_QUIET_MS=60000 compose up --detach
-eventually hearsay kill demo r1
-eventually later_life r1
+eventually hearstep kill demo r1
+eventually has_restarted r1
 compose exec -T robot sh -c 'kill -9 $(pidof node)' || true
-compose wait coordinator || fail "nobody won after the kills"
+compose wait coordinator || fail "no winner after the kills"
 [ "$(results)" = 3 ] || fail "a result is missing"
 
-say "a mistaken setting"
+step "an invalid setting"
 HEARSAY_LOSS=2 compose up 2>&1 | tee "$log"
-grep -q "'--loss <rate>' value '2' .* must be a number from 0 to 1" "$log" || fail "no clear line"
+grep -q "'--loss <rate>' value '2' .* Expected a number from 0 to 1" "$log" || fail "no validation error"
 
-say "down, and up again"
+step "down, and up again"
 compose down
 win "up after down"
-say "all is well"
+
+step "the remote override requires a password"
+compose down
+export COMPOSE_FILE=docker-compose.yml:docker-compose.remote.yml HEARSAY_REDIS_BIND=127.0.0.2
+if compose config >"$log" 2>&1; then fail "Redis was published without a password"; fi
+grep -q HEARSAY_REDIS_PASSWORD "$log" || fail "the error does not name the missing variable"
+export HEARSAY_REDIS_PASSWORD=whisper
+win "up with the remote override"
+[ "$(compose port redis 6379)" = 127.0.0.2:6379 ] || fail "Redis is not on the requested address"
+compose exec -T redis redis-cli ping | grep -q NOAUTH || fail "Redis accepts anonymous clients"
+step "all checks passed"
