@@ -1,23 +1,23 @@
 /**
- * Data types that many may change at once, and what brings their replicas together: gossip over any
- * transport, six ways to find differences, faults to try it with, and the engine beneath.
+ * Conflict-free replicated data types (CRDTs) and the gossip engine that synchronizes them, with
+ * pluggable transports, six reconciliation strategies and fault injection.
  *
  * @example
  * ```ts
  * import { GSet, MemoryNetwork, replicate } from "./mod.ts";
  * const network = new MemoryNetwork();
- * const [ours, theirs] = [new GSet(), new GSet()];
- * const a = replicate(ours, network.transport("a"), ["b"]);
- * const b = replicate(theirs, network.transport("b"), ["a"], {
+ * const [local, remote] = [new GSet(), new GSet()];
+ * const a = replicate(local, network.transport("a"), ["b"]);
+ * const b = replicate(remote, network.transport("b"), ["a"], {
  *   async changed() {
- *     console.log([...theirs.elements()]); // [ 'hello' ]
+ *     console.log([...remote.elements()]); // [ 'hello' ]
  *     await Promise.all([a.stop(), b.stop()]);
  *   },
  * });
- * ours.add("hello");
+ * local.add("hello");
  * ```
  *
- * The engine is pure: time, chance and messages are given to it, and it calls effects.
+ * The engine is deterministic: the caller supplies time, randomness and messages, and handles its effects.
  *
  * @example
  * ```ts
@@ -45,7 +45,11 @@ export { stateDigest } from "./crdt/entry_id.ts";
 export { type EventId, EventLog, type LoggedEvent } from "./crdt/event_log.ts";
 export { GCounter } from "./crdt/g_counter.ts";
 export { GSet } from "./crdt/g_set.ts";
-export { compareStamps, HybridLogicalClock, type Stamp } from "./crdt/hybrid_logical_clock.ts";
+export {
+  compareStamps,
+  HybridLogicalClock,
+  type HlcTimestamp,
+} from "./crdt/hybrid_logical_clock.ts";
 export { type KvHistory, KvMap } from "./crdt/kv_map.ts";
 export type { KvValue } from "./crdt/kv_write.ts";
 export { LwwMap } from "./crdt/lww_map.ts";
@@ -72,7 +76,7 @@ export { FaultyTransport, type Timers } from "./faults/faulty_transport.ts";
 export type { FaultPlan, Rule } from "./faults/plan.ts";
 export type { Gossip, GossipOptions } from "./gossip/gossip.ts";
 export { replicate, type ReplicateOptions } from "./gossip/replicate.ts";
-export type { Choice } from "./reconcile/choose.ts";
+export type { StrategyChoice } from "./reconcile/choose.ts";
 export { type SyncOptions, SyncSessions } from "./reconcile/sync_sessions.ts";
 export { Reconcilable } from "./reconcile/reconcilable.ts";
 export { STRATEGY_NAMES, type StrategyName } from "./reconcile/strategy.ts";
@@ -85,5 +89,7 @@ export { MemoryNetwork } from "./transport/memory_network.ts";
 export {
   MESSAGE_BYTES_MAX,
   type Transport,
+  TransportClosedError,
   type TransportHandlers,
 } from "./transport/transport.ts";
+export { InvalidTypeError, InvalidValueError } from "./errors.ts";

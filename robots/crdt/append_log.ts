@@ -1,7 +1,7 @@
 /**
- * Append-only logs by name: records at offsets, each written once, and the committed offset of the
- * readers. Offsets are chosen outside: by a single owner of the log with {@linkcode AppendLog.append}, or
- * by any other rule with {@linkcode AppendLog.put}.
+ * Named append-only logs. Each log has write-once records and a committed consumer offset. Offsets
+ * are assigned either by the log's single owner ({@linkcode AppendLog.append}) or by the caller
+ * ({@linkcode AppendLog.putAt}).
  *
  * ```text
  * record   key: "r", log, "/", offset (ordered_number.ts); then the record as bytes
@@ -10,15 +10,16 @@
  *
  * @module
  */
+import { InvalidValueError } from "../errors.ts";
 import { type ByteReader, type ByteWriter, equalBytes } from "./bytes.ts";
 import type { JoinOutcome } from "./entries.ts";
-import { EntryMap, type Joined } from "./entry_map.ts";
-import { HeldVersions } from "./held_versions.ts";
+import { EntryMap, type JoinResult } from "./entry_map.ts";
+import { VersionIndex } from "./version_index.ts";
 import { numberedKey, parseNumberedKey } from "./ordered_number.ts";
 
 /**
- * A log with a million records a second is full after nine years. Memory does not grow with offsets, so a
- * peer may send any of them.
+ * Largest offset: enough for nine years at a million records per second. Storage is sparse, so
+ * large offsets from peers cost no extra memory.
  */
 export const OFFSET_MAX = 2 ** 48;
 
@@ -28,6 +29,8 @@ const COMMITS = "c";
 type RecordOrCommit = Uint8Array | number;
 
 /**
+ * Replicated append-only logs with Kafka-style offsets.
+ *
  * @example
  * ```ts
  * import { AppendLog } from "./append_log.ts";
@@ -38,29 +41,34 @@ type RecordOrCommit = Uint8Array | number;
  * ```
  */
 export class AppendLog extends EntryMap<RecordOrCommit> {
-  /** Origins are "r" and a log, with version offset + 1, and "c" and a log, with the same. */
-  readonly versions = new HeldVersions();
+  /**
+   * Version index. The origin is the log name prefixed with "r" (records) or "c" (commits), and the
+   * version is offset + 1.
+   */
+  readonly versions = new VersionIndex();
 
   /**
-   * Writes a record after the last one that is here and returns its offset. Only for the single owner of
-   * the log, who has all of it.
+   * Appends a copy of `record` to `log` and returns its offset. Only the log's single owner, which
+   * holds every record, may call this.
    *
-   * @throws RangeError when the log is full.
+   * @throws InvalidValueError if the log is full.
    */
   append(log: string, record: Uint8Array): number {
     const offset = this.versions.lastOf(originOf(RECORDS, log));
-    mustBeOffset(offset, "append to a log");
+    validateOffset(offset, "append to a log");
     this.put(numberedKey(originOf(RECORDS, log), offset), record);
     return offset;
   }
 
   /**
-   * Writes the record at `offset`, unless there is another one already.
+   * Writes a copy of `record` at `offset` in `log`.
    *
-   * @throws RangeError when `offset` is not whole and from 0 to {@linkcode OFFSET_MAX}.
+   * @returns `added`, `known` if the same record is already there, or `conflict` if a different one
+   *   is.
+   * @throws InvalidValueError if `offset` is not an integer from 0 to 2^48.
    */
   putAt(log: string, offset: number, record: Uint8Array): JoinOutcome {
-    mustBeOffset(offset, "put a record");
+    validateOffset(offset, "put a record");
     const key = numberedKey(originOf(RECORDS, log), offset);
     const before = this.valueAt(key);
     if (before !== undefined) return equalRecords(before, record) ? "known" : "conflict";
@@ -69,65 +77,68 @@ export class AppendLog extends EntryMap<RecordOrCommit> {
   }
 
   /**
-   * At most `most` records that are here, from offset `from` on, ascending; they must not be changed.
-   * What is not here is skipped and may come later: below {@linkcode contiguousEnd} nothing is.
+   * Returns up to `limit` records of `log` in order, starting at offset `from`. Records that have
+   * not arrived yet are skipped; there are no such gaps below {@linkcode contiguousEnd}. Do not
+   * modify the returned bytes.
    */
-  poll(log: string, from: number, most: number): [offset: number, record: Uint8Array][] {
+  poll(log: string, from: number, limit: number): [offset: number, record: Uint8Array][] {
     const records: [number, Uint8Array][] = [];
-    if (most <= 0) return records;
+    if (limit <= 0) return records;
     for (const [version, key] of this.versions.above(originOf(RECORDS, log), from)) {
       const record = this.valueAt(key);
       if (record instanceof Uint8Array) records.push([version - 1, record]);
-      if (records.length >= most) break;
+      if (records.length >= limit) break;
     }
     return records;
   }
 
-  /** The first offset without a record. */
+  /** Returns the first offset in `log` that has no record. */
   contiguousEnd(log: string): number {
     return this.versions.seenOf(originOf(RECORDS, log));
   }
 
   /**
-   * Commits everything up to `offset`. Never goes back. Returns whether it changed anything.
+   * Advances the committed offset of `log` to `offset`. Lower offsets are ignored.
    *
-   * @throws RangeError as {@linkcode putAt}.
+   * @returns Whether the committed offset changed.
+   * @throws InvalidValueError if `offset` is not an integer from 0 to 2^48.
    */
   commit(log: string, offset: number): boolean {
-    mustBeOffset(offset, "commit an offset");
+    validateOffset(offset, "commit an offset");
     if (offset <= (this.committed(log) ?? -1)) return false;
     this.put(originOf(COMMITS, log), offset);
     return true;
   }
 
+  /** Returns the committed offset of `log`, or `undefined` if nothing has been committed. */
   committed(log: string): number | undefined {
     const offset = this.valueAt(originOf(COMMITS, log));
     return typeof offset === "number" ? offset : undefined;
   }
 
   protected override joinValues(
-    mine: RecordOrCommit | undefined,
-    theirs: RecordOrCommit,
-  ): Joined<RecordOrCommit> {
-    if (mine === undefined) return { value: theirs };
-    if (typeof mine === "number" && typeof theirs === "number") {
-      return { value: Math.max(mine, theirs) };
+    local: RecordOrCommit | undefined,
+    remote: RecordOrCommit,
+  ): JoinResult<RecordOrCommit> {
+    if (local === undefined) return { value: remote };
+    if (typeof local === "number" && typeof remote === "number") {
+      return { value: Math.max(local, remote) };
     }
-    return equalRecords(mine, theirs) ? { value: mine } : { refused: "conflict" };
+    return equalRecords(local, remote) ? { value: local } : { refused: "conflict" };
   }
 
   protected override put(key: string, value: RecordOrCommit): void {
     if (typeof value === "number") {
       const before = this.valueAt(key);
-      if (typeof before === "number") this.versions.release(key, before + 1, key);
+      if (typeof before === "number") this.versions.remove(key, before + 1, key);
       super.put(key, value);
-      this.versions.hold(key, value + 1, key);
-      // It replaces all earlier commits.
-      this.versions.raise(key, value + 1);
+      this.versions.add(key, value + 1, key);
+      // A commit supersedes all earlier commits.
+      this.versions.markSeenUpTo(key, value + 1);
     } else {
       super.put(key, new Uint8Array(value));
       const { name, number } = parseNumberedKey(key)!;
-      this.versions.hold(name, number + 1, key);
+      this.versions.add(name, number + 1, key);
     }
   }
 
@@ -156,9 +167,9 @@ function equalRecords(a: RecordOrCommit, b: RecordOrCommit): boolean {
   return a instanceof Uint8Array && b instanceof Uint8Array && equalBytes(a, b);
 }
 
-function mustBeOffset(offset: number, action: string): void {
+function validateOffset(offset: number, action: string): void {
   if (Number.isInteger(offset) && offset >= 0 && offset <= OFFSET_MAX) return;
-  throw new RangeError(
-    `cannot ${action} because an offset must be a whole number from 0 to 2^48: got ${offset}`,
+  throw new InvalidValueError(
+    `cannot ${action}: offset must be an integer from 0 to 2^48, got ${offset}`,
   );
 }

@@ -1,18 +1,19 @@
 /**
- * A grow-only bitset of fixed size: a bit once set stays set.
+ * Fixed-size, grow-only bitset.
  *
  * @module
  */
+import { InvalidValueError } from "../errors.ts";
 
 const WORD_BITS = 32;
 
-/** Words that lie in the object itself: of small sets there may be millions. */
+/** Number of words stored inline. Saves an array per set when there are millions of small sets. */
 const INLINE_WORDS = 2;
 
-/** The further words of a set that has none. Never written. */
+/** Shared overflow array for sets that fit in the inline words. Never modified. */
 const NO_WORDS: number[] = [];
 
-/** Not Array.from(): that takes ten times as long, and every summary off the wire is one of these. */
+/** Avoids `Array.from()`, which is ten times slower. This runs for every summary received. */
 function zeros(count: number): number[] {
   const words: number[] = [];
   for (let i = 0; i < count; i++) words.push(0);
@@ -26,7 +27,7 @@ function popcount32(value: number): number {
 }
 
 /**
- * The indexes below `size` that are present.
+ * A grow-only set of integers from 0 to `size - 1`.
  *
  * @example
  * ```ts
@@ -42,72 +43,81 @@ export class Bitset {
   /** Indexes 0 to 31 and 32 to 63, as signed 32-bit integers. */
   #first = 0;
   #second = 0;
-  /** A plain array takes a third of a small typed array's memory. */
+  /** Overflow words. A plain array uses a third of the memory of a small typed array. */
   #rest: number[];
-  /** Whether another set has `#rest`, too: then it is copied before it is written. */
+  /** Whether `#rest` is shared with a snapshot and must be copied before a write. */
   #shared = false;
 
-  /** @throws RangeError when `size` is not a whole number >= 0. */
+  /**
+   * Creates an empty set with a capacity of `size` bits.
+   *
+   * @throws InvalidValueError if `size` is not a non-negative integer.
+   */
   constructor(size: number) {
     if (!Number.isSafeInteger(size) || size < 0) {
-      throw new RangeError(
-        `cannot make a bitset because size must be a whole number >= 0: got ${size}`,
-      );
+      throw new InvalidValueError(`bitset size must be a non-negative integer, got ${size}`);
     }
     this.#size = size;
     const words = Math.ceil(size / WORD_BITS) - INLINE_WORDS;
     this.#rest = words > 0 ? zeros(words) : NO_WORDS;
   }
 
+  /** Capacity in bits. */
   get size(): number {
     return this.#size;
   }
 
+  /** Number of bits that are set. */
   get count(): number {
     return this.#count;
   }
 
+  /** Whether every bit is set. */
   get full(): boolean {
     return this.#count === this.#size;
   }
 
+  /** Returns whether `index` is in the set. */
   has(index: number): boolean {
     return index < this.#size && ((this.#word(index >>> 5) >>> (index & 31)) & 1) === 1;
   }
 
   /**
-   * Makes `index` present; returns whether it was absent.
+   * Adds `index` and returns whether it was new.
    *
-   * @throws RangeError when `index` is no whole number below `size`.
+   * @throws InvalidValueError if `index` is not an integer from 0 to `size - 1`.
    */
   add(index: number): boolean {
     if (!(Number.isInteger(index) && index >= 0 && index < this.#size)) {
-      throw new RangeError(
-        `cannot add because index must be a whole number below ${this.#size}: got ${index}`,
+      throw new InvalidValueError(
+        `index must be a non-negative integer below ${this.#size}, got ${index}`,
       );
     }
     const word = this.#word(index >>> 5);
     const bit = 1 << (index & 31);
     if ((word & bit) !== 0) return false;
-    if (this.#shared) this.#part();
+    if (this.#shared) this.#unshare();
     this.#setWord(index >>> 5, word | bit);
     this.#count += 1;
     return true;
   }
 
-  /** Whether `this` has any index that `other` has not. */
+  /** Returns whether this set contains an index that `other` lacks. */
   exceeds(other: Bitset): boolean {
     if ((this.#first & ~other.#first) !== 0 || (this.#second & ~other.#second) !== 0) return true;
-    const mine = this.#rest;
-    const theirs = other.#rest;
-    if (mine === theirs) return false;
-    for (let i = 0; i < mine.length; i++) {
-      if ((mine[i]! & ~(theirs[i] ?? 0)) !== 0) return true;
+    const local = this.#rest;
+    const remote = other.#rest;
+    if (local === remote) return false;
+    for (let i = 0; i < local.length; i++) {
+      if ((local[i]! & ~(remote[i] ?? 0)) !== 0) return true;
     }
     return false;
   }
 
-  /** The first index at or above `from` that `this` has and `other` has not; -1 when none is left. */
+  /**
+   * Returns the first index >= `from` that is in this set but not in `other`, or -1 if there is
+   * none.
+   */
   nextBeyond(other: Bitset, from: number): number {
     const words = INLINE_WORDS + this.#rest.length;
     let above = -1 << (from & 31);
@@ -119,40 +129,44 @@ export class Bitset {
     return -1;
   }
 
-  /** The indexes that `this` has and `other` has not, ascending. */
+  /** Yields the indexes that are in this set but not in `other`, in ascending order. */
   *minus(other: Bitset): Generator<number> {
     for (let i = this.nextBeyond(other, 0); i >= 0; i = this.nextBeyond(other, i + 1)) yield i;
   }
 
+  /** Yields the indexes in ascending order. */
   values(): Generator<number> {
     return this.minus(EMPTY);
   }
 
-  /** A copy that later additions to either do not change in the other. */
+  /** Returns an independent copy. */
   clone(): Bitset {
-    return this.#with(this.#rest === NO_WORDS ? NO_WORDS : [...this.#rest]);
+    return this.#copyWith(this.#rest === NO_WORDS ? NO_WORDS : [...this.#rest]);
   }
 
   /**
-   * A {@linkcode clone} that is copied only before the next addition, so frequent summaries of an
-   * unchanged set cost nothing.
+   * Returns a copy-on-write {@linkcode clone}, which makes repeated snapshots of an unchanged set
+   * cheap.
    */
   snapshot(): Bitset {
     this.#shared = this.#rest !== NO_WORDS;
-    const taken = this.#with(this.#rest);
-    taken.#shared = this.#shared;
-    return taken;
+    const copy = this.#copyWith(this.#rest);
+    copy.#shared = this.#shared;
+    return copy;
   }
 
-  /** Writes the set into `words` from `at` on: bit i % 32 of integer i / 32. */
+  /** Saves the set to `words`, starting at offset `at`. Index i is bit i % 32 of word i / 32. */
   suspend(words: Int32Array, at: number): void {
     const count = Math.ceil(this.#size / WORD_BITS);
     for (let i = 0; i < count; i++) words[at + i] = this.#word(i);
   }
 
-  /** Becomes the set that {@linkcode suspend} wrote there, of one of the same size. */
+  /**
+   * Restores the contents that a set of the same size saved to `words` at offset `at` with
+   * {@linkcode suspend}.
+   */
   resume(words: Int32Array, at: number): void {
-    this.#part();
+    this.#unshare();
     const count = Math.ceil(this.#size / WORD_BITS);
     this.#count = 0;
     for (let i = 0; i < count; i++) {
@@ -162,7 +176,10 @@ export class Bitset {
     }
   }
 
-  /** Bit i is bit i % 8 of byte i / 8, lowest first; zero bytes at the end are left out. */
+  /**
+   * Encodes the set. Index i is bit i % 8 of byte i / 8, least significant bit first. Trailing zero
+   * bytes are omitted.
+   */
   toBytes(): Uint8Array {
     const bytes = new Uint8Array(Math.ceil(this.size / 8));
     for (let i = 0; i < bytes.length; i++) {
@@ -173,7 +190,10 @@ export class Bitset {
     return bytes.subarray(0, end);
   }
 
-  /** Reads what {@linkcode toBytes} wrote; `undefined` when a bit lies at or beyond `size`. */
+  /**
+   * Decodes the output of {@linkcode toBytes}. Returns `undefined` if `bytes` does not fit in
+   * `size` bits.
+   */
   static fromBytes(size: number, bytes: Uint8Array): Bitset | undefined {
     const set = new Bitset(size);
     if (bytes.length > Math.ceil(size / 8)) return undefined;
@@ -189,7 +209,7 @@ export class Bitset {
     return set;
   }
 
-  /** 0 beyond the end. */
+  /** Returns word `i`, or 0 if `i` is out of range. */
   #word(i: number): number {
     if (i === 0) return this.#first;
     return i === 1 ? this.#second : (this.#rest[i - INLINE_WORDS] ?? 0);
@@ -201,8 +221,8 @@ export class Bitset {
     else this.#rest[i - INLINE_WORDS] = word;
   }
 
-  /** The same set over the further words `rest`. */
-  #with(rest: number[]): Bitset {
+  /** Returns a copy that uses `rest` as its overflow words. */
+  #copyWith(rest: number[]): Bitset {
     const set = new Bitset(0);
     set.#size = this.#size;
     set.#count = this.#count;
@@ -213,7 +233,7 @@ export class Bitset {
   }
 
   /** Copies the words before a write if a snapshot shares them. */
-  #part(): void {
+  #unshare(): void {
     if (this.#rest !== NO_WORDS) this.#rest = [...this.#rest];
     this.#shared = false;
   }

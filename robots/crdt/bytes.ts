@@ -1,6 +1,6 @@
 /**
- * The canonical encoding of data types and their messages. A value has exactly one encoding, so equal
- * states give equal bytes, and the reader refuses every other one.
+ * Canonical binary encoding for CRDTs and their sync messages. Every value has exactly one
+ * encoding, so equal states encode to equal bytes. The reader rejects non-canonical input.
  *
  * ```text
  * number   LEB128, least significant seven bits first, in as few bytes as possible
@@ -10,26 +10,30 @@
  *
  * @module
  */
+import { InvalidValueError } from "../errors.ts";
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 const EMPTY = new Uint8Array(0);
 
-/** Ten bytes would do for 64 bits; numbers here are at most 2^53 - 1. */
+/** Maximum LEB128 length of an integer up to 2^53 - 1. */
 const NUMBER_BYTES_MAX = 8;
 
-/** Most texts are shorter, and ASCII: they are written and read here sooner than an encoder is called. */
+/**
+ * ASCII strings shorter than this are converted in JavaScript, which is faster than calling
+ * TextEncoder or TextDecoder.
+ */
 const SHORT_CHARACTERS = 0x80;
 
-/** A lone half of a surrogate pair becomes U+FFFD. */
+/** Encodes `text` as UTF-8. Lone surrogates become U+FFFD. */
 export function utf8(text: string): Uint8Array {
   if (text.length >= SHORT_CHARACTERS) return encoder.encode(text);
   const bytes = new Uint8Array(text.length);
   return writeAscii(text, bytes, 0) ? bytes : encoder.encode(text);
 }
 
-/** Returns false for a text with other characters. */
+/** Writes `text` at offset `at`. Returns false if it contains non-ASCII characters. */
 function writeAscii(text: string, bytes: Uint8Array, at: number): boolean {
   for (let i = 0; i < text.length; i++) {
     const code = text.charCodeAt(i);
@@ -51,14 +55,14 @@ export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
   return true;
 }
 
-/** Below 0 when `a` comes before `b`: byte by byte, and a beginning before what it begins. */
+/** Compares byte arrays lexicographically. The result is negative if `a` sorts first. */
 export function compareBytes(a: Uint8Array, b: Uint8Array): number {
   const common = Math.min(a.length, b.length);
   for (let i = 0; i < common; i++) if (a[i] !== b[i]) return a[i]! - b[i]!;
   return a.length - b.length;
 }
 
-/** How many bytes {@linkcode ByteWriter.number} needs for `value`. */
+/** Returns the encoded size of `value` as written by {@linkcode ByteWriter.number}. */
 export function numberBytes(value: number): number {
   let bytes = 1;
   for (let rest = value; rest >= 0x80; rest = Math.floor(rest / 0x80)) bytes += 1;
@@ -66,7 +70,7 @@ export function numberBytes(value: number): number {
 }
 
 /**
- * Writes one value after the other into a buffer that grows.
+ * Appends encoded values to a growable buffer.
  *
  * @example
  * ```ts
@@ -88,12 +92,14 @@ export class ByteWriter {
     return this.#length;
   }
 
-  /** Appends a whole number from 0 to 2^53 - 1. @throws RangeError for anything else. */
+  /**
+   * Appends a varint.
+   *
+   * @throws InvalidValueError if `value` is not an integer from 0 to 2^53 - 1.
+   */
   number(value: number): this {
     if (!Number.isSafeInteger(value) || value < 0) {
-      throw new RangeError(
-        `cannot write a number because it must be whole and from 0 to 2^53 - 1: got ${value}`,
-      );
+      throw new InvalidValueError(`varint must be an integer from 0 to 2^53 - 1, got ${value}`);
     }
     this.#reserve(NUMBER_BYTES_MAX);
     let rest = value;
@@ -105,12 +111,12 @@ export class ByteWriter {
     return this;
   }
 
-  /** Appends the length of `bytes`, then `bytes`. */
+  /** Appends `bytes` with a length prefix. */
   bytes(bytes: Uint8Array): this {
     return this.number(bytes.length).raw(bytes);
   }
 
-  /** Appends `text` as UTF-8, its length first. */
+  /** Appends `text` as length-prefixed UTF-8. */
   text(text: string): this {
     const { length } = text;
     if (length >= SHORT_CHARACTERS) return this.bytes(encoder.encode(text));
@@ -121,7 +127,7 @@ export class ByteWriter {
     return this;
   }
 
-  /** Appends `bytes` without their length. */
+  /** Appends `bytes` without a length prefix. */
   raw(bytes: Uint8Array): this {
     this.#reserve(bytes.length);
     this.#bytes.set(bytes, this.#length);
@@ -129,14 +135,14 @@ export class ByteWriter {
     return this;
   }
 
-  /** Appends the lowest `count` bytes (1 to 4) of a 32-bit integer, lowest first. */
+  /** Appends the low `count` bytes (1 to 4) of a 32-bit integer in little-endian order. */
   fixed(value: number, count = 4): this {
     this.#reserve(count);
     for (let i = 0; i < count; i++) this.#bytes[this.#length++] = value >>> (8 * i);
     return this;
   }
 
-  /** Begins again, in the same buffer. */
+  /** Resets the writer and reuses its buffer. */
   clear(): this {
     this.#length = 0;
     return this;
@@ -147,7 +153,7 @@ export class ByteWriter {
     return this.#bytes.slice(0, this.#length);
   }
 
-  /** A part of what was written, until more is written: not a copy. */
+  /** Returns a view of the written bytes that is valid until the next write. */
   view(start: number, end: number = this.#length): Uint8Array {
     return this.#bytes.subarray(start, end);
   }
@@ -161,30 +167,30 @@ export class ByteWriter {
 }
 
 /**
- * Reads what a {@linkcode ByteWriter} wrote. It never throws: after the first input that is not
- * canonical {@linkcode ok} stays false, and everything reads as zero or empty.
+ * Decodes the output of a {@linkcode ByteWriter}. Never throws: after truncated or non-canonical
+ * input, {@linkcode ok} stays false and all reads return zero or empty values.
  */
 export class ByteReader {
   readonly #bytes: Uint8Array;
-  #at = 0;
+  #offset = 0;
   #ok = true;
 
   constructor(bytes: Uint8Array) {
     this.#bytes = bytes;
   }
 
-  /** Whether everything read until now was there and canonical. */
+  /** Whether every read so far succeeded. */
   get ok(): boolean {
     return this.#ok;
   }
 
-  /** Whether all input was read and canonical. */
+  /** Whether the entire input has been read without error. */
   get end(): boolean {
-    return this.#ok && this.#at === this.#bytes.length;
+    return this.#ok && this.#offset === this.#bytes.length;
   }
 
-  get left(): number {
-    return this.#ok ? this.#bytes.length - this.#at : 0;
+  get remaining(): number {
+    return this.#ok ? this.#bytes.length - this.#offset : 0;
   }
 
   /** Marks the input as malformed. */
@@ -194,11 +200,11 @@ export class ByteReader {
 
   number(): number {
     let value = 0;
-    for (let unit = 1; this.left > 0; unit *= 0x80) {
-      const byte = this.#bytes[this.#at++]!;
+    for (let unit = 1; this.remaining > 0; unit *= 0x80) {
+      const byte = this.#bytes[this.#offset++]!;
       value += (byte & 0x7f) * unit;
       if (byte < 0x80) {
-        // A last byte of zero could have been left out.
+        // A trailing zero byte is an overlong encoding.
         if ((byte === 0 && unit > 1) || !Number.isSafeInteger(value)) break;
         return value;
       }
@@ -208,15 +214,18 @@ export class ByteReader {
     return 0;
   }
 
-  /** A number of items of at least `bytesEach` bytes each: more than can follow is refused. */
+  /**
+   * Reads an item count. Fails if the remaining input is too short for that many items of
+   * `bytesEach` bytes.
+   */
   count(bytesEach = 1): number {
     const count = this.number();
-    if (count * bytesEach <= this.left) return count;
+    if (count * bytesEach <= this.remaining) return count;
     this.#ok = false;
     return 0;
   }
 
-  /** A view of the bytes, not a copy. */
+  /** Reads length-prefixed bytes and returns a view of the input. */
   bytes(): Uint8Array {
     return this.raw(this.number());
   }
@@ -233,18 +242,18 @@ export class ByteReader {
     }
   }
 
-  /** A view of the next `count` bytes. */
+  /** Reads `count` bytes and returns a view of the input. */
   raw(count: number): Uint8Array {
-    if (count > this.left) {
+    if (count > this.remaining) {
       this.#ok = false;
       return EMPTY;
     }
-    const bytes = this.#bytes.subarray(this.#at, this.#at + count);
-    this.#at += count;
+    const bytes = this.#bytes.subarray(this.#offset, this.#offset + count);
+    this.#offset += count;
     return bytes;
   }
 
-  /** An unsigned integer of `count` bytes (1 to 4), lowest first. */
+  /** Reads an unsigned little-endian integer of `count` bytes (1 to 4). */
   fixed(count = 4): number {
     const bytes = this.raw(count);
     let value = 0;

@@ -1,10 +1,9 @@
 /**
- * Delivers events in causal order: Kahn's algorithm (1962) for events that arrive in any order. For
- * each author it is known which event the next one waits for, so an arrival checks only those that
- * wait for it.
+ * Causal delivery, using an incremental form of Kahn's topological sort (1962). Each blocked author
+ * is indexed by the dependency it is waiting for, so a delivery rechecks only the authors it may
+ * unblock.
  *
- * Events that depend on each other in a circle, which only a faulty author can write, are never
- * delivered.
+ * Events in a dependency cycle, which only a faulty author can create, are never delivered.
  *
  * @module
  */
@@ -12,26 +11,30 @@ import { type VersionVector, versionOf } from "./version_vector.ts";
 
 export interface Ordered {
   readonly author: string;
-  /** From 1, without a gap. */
+  /** Per-author sequence number, consecutive from 1. */
   readonly seq: number;
-  /** The last event of each other author that must be delivered before this one. */
+  /** Dependencies: for each other author, the last event that must be delivered first. */
   readonly after: VersionVector;
 }
 
 interface Waiting {
-  /** The author whose next event waits. */
+  /** The author whose next event is blocked. */
   readonly author: string;
-  /** The number that is awaited. */
+  /** Sequence number of the missing dependency. */
   readonly seq: number;
 }
 
+/** Queue that releases each event once its dependencies have been delivered. */
 export class CausalOrder<Event extends Ordered> {
   readonly #find: (author: string, seq: number) => Event | undefined;
   readonly #delivered = new Map<string, number>();
   readonly #frontier = new Map<string, number>();
-  /** Authors whose next event may be delivered, descending: the last one is the first to come. */
+  /**
+   * Authors whose next event is deliverable, sorted in descending order so that `pop()` returns the
+   * first.
+   */
   readonly #ready: string[] = [];
-  /** By author: which other authors wait for an event of it. */
+  /** Blocked authors, keyed by the author of their missing dependency. */
   readonly #waiting = new Map<string, Waiting[]>();
 
   constructor(find: (author: string, seq: number) => Event | undefined) {
@@ -42,24 +45,24 @@ export class CausalOrder<Event extends Ordered> {
     return this.#ready.length > 0;
   }
 
-  /** By author, the events taken that no other one taken depends on. */
+  /** Delivered events that no other delivered event depends on, by author. */
   get frontier(): VersionVector {
     return this.#frontier;
   }
 
-  /** The last event taken, by author. */
+  /** Returns the last delivered sequence number of each author. */
   delivered(): VersionVector {
     return new Map(this.#delivered);
   }
 
-  /** Must be called once for each event. */
-  arrived(author: string, seq: number): void {
-    if (seq === versionOf(this.#delivered, author) + 1) this.#examine(author);
+  /** Registers a newly stored event. Must be called exactly once per event. */
+  register(author: string, seq: number): void {
+    if (seq === versionOf(this.#delivered, author) + 1) this.#schedule(author);
   }
 
-  take(most: number): Event[] {
+  take(limit: number): Event[] {
     const taken: Event[] = [];
-    while (taken.length < most && this.ready) {
+    while (taken.length < limit && this.ready) {
       const event = this.#next(this.#ready.pop()!)!;
       taken.push(event);
       this.#deliver(event);
@@ -79,14 +82,14 @@ export class CausalOrder<Event extends Ordered> {
     this.#frontier.set(author, seq);
     const waiting = this.#waiting.get(author) ?? [];
     this.#waiting.delete(author);
-    const still = waiting.filter((one) => one.seq > seq);
-    if (still.length > 0) this.#waiting.set(author, still);
-    for (const one of waiting) if (one.seq <= seq) this.#examine(one.author);
-    this.#examine(author);
+    const stillWaiting = waiting.filter((waiter) => waiter.seq > seq);
+    if (stillWaiting.length > 0) this.#waiting.set(author, stillWaiting);
+    for (const waiter of waiting) if (waiter.seq <= seq) this.#schedule(waiter.author);
+    this.#schedule(author);
   }
 
-  /** Determines what the next event of `author` waits for, if there is one. */
-  #examine(author: string): void {
+  /** Marks the next event of `author`, if any, as ready or as blocked on a dependency. */
+  #schedule(author: string): void {
     const event = this.#next(author);
     if (event === undefined) return;
     for (const [other, seq] of event.after) {

@@ -1,7 +1,7 @@
 /**
- * Versions for counters. Each node writes only the entry with its own name, and its total number of
- * counts grows with every change, so this number is the version. An entry replaces all earlier ones of
- * its node, so there are no gaps.
+ * Version tracking for counters. Each node updates only its own entry, and its total count grows
+ * with every update, so the total serves as the version. An entry supersedes all earlier entries
+ * from the same node, so there are no gaps.
  *
  * @module
  */
@@ -11,7 +11,7 @@ import { type VersionVector, versionOf } from "./version_vector.ts";
 export class CountVersions implements Versions {
   readonly #counts: () => VersionVector;
 
-  /** @param counts How far each node has counted: always at least 1. */
+  /** @param counts Returns the total count of each node, which is always at least 1. */
   constructor(counts: () => VersionVector) {
     this.#counts = counts;
   }
@@ -24,18 +24,18 @@ export class CountVersions implements Versions {
     return [];
   }
 
-  newer(theirs: VersionVector): Versioned[] {
+  newer(remote: VersionVector): Versioned[] {
     return [...this.#counts()]
-      .filter(([node, count]) => count > versionOf(theirs, node))
+      .filter(([node, count]) => count > versionOf(remote, node))
       .map(([node, count]) => ({ origin: node, version: count, key: node }))
       .sort((a, b) => (a.key < b.key ? -1 : 1));
   }
 
-  mentionedOf(origin: string): number {
+  highestReferenced(origin: string): number {
     return versionOf(this.#counts(), origin);
   }
 
   adopt(): void {
-    // What a peer has counted is in its entries, and nowhere else.
+    // Nothing to adopt: counter versions are derived entirely from the entries.
   }
 }

@@ -1,133 +1,143 @@
 /**
- * The contract of all data types here. A state is a set of entries, the smallest pieces that can be
- * joined on their own, and the join of two states is the join of their entries. So one reconciliation
- * strategy, which finds the entries that another replica lacks, works for every type (join
- * decompositions: Enes, Almeida, Baquero and Leitão 2019, "Efficient Synchronization of State-based
- * CRDTs").
+ * The interface shared by all CRDTs. A state is a set of entries, the smallest units that can be
+ * joined independently, and joining two states joins their entries. A reconciliation strategy only
+ * has to find the entries that a peer lacks, so it works for every type (join decompositions: Enes,
+ * Almeida, Baquero and Leitão 2019, "Efficient Synchronization of State-based CRDTs").
  *
- * Entries may arrive in any order and more than once: equal sets of entries have equal bytes.
+ * Entries may be reordered or duplicated. Equal sets of entries encode to equal bytes.
  *
  * @module
  */
 import { ByteReader, ByteWriter, equalBytes } from "./bytes.ts";
 import type { VersionVector } from "./version_vector.ts";
 
-/** What a join did, or would do. Only `added` changes the state. */
+/** Result of joining or checking an entry. Only `added` changes the state. */
 export type JoinOutcome =
-  /** It was new, or newer than what was there. */
+  /** The entry is new or supersedes the stored entry. */
   | "added"
-  /** The state has it already, or a newer one. */
+  /** The state already contains this entry or a newer one. */
   | "known"
-  /** No honest node can have reached its stamp yet: it may be accepted later. */
+  /** The entry's timestamp is impossibly far in the future. It may be accepted later. */
   | "ahead"
-  /** It contradicts what must never change. */
+  /** The entry conflicts with an immutable entry. */
   | "conflict"
-  /** It is not the canonical encoding of an entry of this type. */
+  /** The bytes are not a canonically encoded entry of this type. */
   | "malformed";
 
-/** Receives every change of a state. Must not change the state. */
+/** Observer of state changes. Must not modify the state. */
 export interface EntryWatcher {
   /**
-   * The bytes are there until this returns, or reads an entry of the state.
+   * Called after an entry changes. The byte views are valid only until the callback returns or
+   * reads an entry.
    *
    * @param key The entry's key.
-   * @param before Its bytes before the change; `undefined` when it was not there.
-   * @param after Its bytes now; `undefined` when it is there no more.
+   * @param before The previous encoding, or `undefined` for an insertion.
+   * @param after The new encoding, or `undefined` for a removal.
    */
   changed(key: string, before: Uint8Array | undefined, after: Uint8Array | undefined): void;
 }
 
-/** An entry and the number that its origin gave it. */
+/** An entry's key and the version assigned by its origin. */
 export interface Versioned {
   readonly origin: string;
   readonly version: number;
   readonly key: string;
 }
 
-/** A run of versions of one origin, `from` and `to` included. */
+/** An inclusive range of versions from one origin. */
 export interface VersionRun {
   readonly origin: string;
   readonly from: number;
   readonly to: number;
 }
 
-/** For types in which every update has a number, ascending for each origin. */
+/** Version index of a CRDT whose updates have per-origin sequence numbers. */
 export interface Versions {
-  /** For each origin: every update up to here was seen, or one that replaced it. */
+  /** Returns, per origin, the version up to which every update has been seen or superseded. */
   seen(): VersionVector;
-  /** What is held above {@linkcode seen}, behind a gap; ascending for each origin. */
+  /**
+   * Returns the stored version ranges that a gap separates from {@linkcode seen}, in ascending
+   * order per origin.
+   */
   beyond(): readonly VersionRun[];
-  /** The held entries above `theirs`, by ascending origin and version. */
-  newer(theirs: VersionVector): Iterable<Versioned>;
+  /** Returns the stored entries newer than `remote`, sorted by origin and version. */
+  newer(remote: VersionVector): Iterable<Versioned>;
   /**
-   * The highest version of `origin` that an entry joined here has mentioned. Claims beyond it are
-   * unconfirmed.
+   * Returns the highest version of `origin` referenced by any joined entry. A peer's claim of a
+   * higher version is unconfirmed.
    */
-  mentionedOf(origin: string): number;
+  highestReferenced(origin: string): number;
   /**
-   * Counts everything up to `theirs` as seen, because a peer has sent all that it held of it. Must not be
-   * called when an entry was refused, even temporarily: it would never be requested again.
+   * Marks all versions up to `remote` as seen, after a peer has sent every entry it stores in that
+   * range. Do not call this if an entry was rejected, even temporarily: that entry would never be
+   * requested again.
    */
-  adopt(theirs: VersionVector): void;
+  adopt(remote: VersionVector): void;
 }
 
 /**
- * What replicas exchange besides entries: which updates they have seen, and which tombstones they have
- * removed. Only the data type understands the bytes.
+ * Metadata that replicas exchange alongside entries: the updates they have seen and the tombstones
+ * they have collected. The encoding is private to the CRDT.
  */
 export interface CausalContext {
-  /** The context of this replica. Equal bytes when nothing has changed. */
+  /** Encodes the local context deterministically. */
   encode(): Uint8Array;
   /**
-   * The keys of entries here that a peer with the context `theirs` has removed or would not store: they
-   * are left out when states are compared. None when `theirs` is malformed.
+   * Returns the keys of local entries that a peer with context `remote` has collected or would
+   * discard. State comparisons exclude these entries. Returns no keys if `remote` is malformed.
    */
-  outdatedFor(theirs: Uint8Array): readonly string[];
+  outdatedFor(remote: Uint8Array): readonly string[];
   /**
-   * Merges the context of a peer. Never throws.
+   * Merges a peer's context. Never throws.
    *
-   * @returns `false`, and nothing has changed, when it is malformed.
+   * @returns `false`, with the state unchanged, if the context is malformed.
    */
-  merge(theirs: Uint8Array, held: HeldHere, nowMs: number): boolean;
+  merge(remote: Uint8Array, coverage: LocalCoverage, nowMs: number): boolean;
 }
 
 /**
- * Whether this replica holds everything that a peer held when it sent its context, except entries that
- * are outdated for this replica.
+ * Whether this replica stores every entry that the peer had when it sent its context, ignoring
+ * entries that are obsolete locally.
  */
-export type HeldHere =
-  /** All, and no more. */
+export type LocalCoverage =
+  /** This replica has exactly the peer's entries. */
   | "all"
-  /** All, and entries that are outdated for the peer. */
+  /** This replica has the peer's entries plus some that the peer considers obsolete. */
   | "more"
   | "unknown";
 
+/**
+ * A state-based CRDT, viewed as a set of independently joinable entries (Enes, Almeida, Baquero and
+ * Leitão 2019, "Efficient Synchronization of State-based CRDTs").
+ */
 export interface Entries {
+  /** Number of entries, including tombstones. */
   readonly size: number;
-  /** Present for types that number their updates. */
+  /** Version index, if the type assigns sequence numbers to updates. */
   readonly versions?: Versions;
-  /** Present for types that exchange more than entries. */
+  /** Causal metadata, if the type exchanges any alongside its entries. */
   readonly causalContext?: CausalContext;
-  /** The keys of all entries, ascending by UTF-16 code units. */
+  /** Returns all entry keys, sorted by UTF-16 code units. */
   keys(): Iterable<string>;
+  /** Returns the encoded entry at `key`, or `undefined` if there is none. */
   entry(key: string): Uint8Array | undefined;
-  /** The key of an encoded entry; `undefined` when it is none of this type. */
+  /** Returns the key of an encoded entry, or `undefined` if the entry is malformed. */
   keyOf(entry: Uint8Array): string | undefined;
-  /** What {@linkcode join} would do, without doing it. */
+  /** Returns the outcome that {@linkcode join} would have, without changing the state. */
   check(entry: Uint8Array, nowMs: number): JoinOutcome;
   /**
-   * Joins one entry into the state. The state keeps no reference to `entry`.
+   * Joins one encoded entry into the state. Does not retain `entry`.
    *
-   * @param nowMs The local time. Stamps too far beyond it are invented: the outcome is `ahead`.
+   * @param nowMs Local time in Unix milliseconds, used to reject impossible timestamps as `ahead`.
    */
   join(entry: Uint8Array, nowMs: number): JoinOutcome;
-  /** Reports every change to `watcher` from now on. There is at most one. */
+  /** Reports all future changes to `watcher`, replacing any previous watcher. */
   watch(watcher: EntryWatcher): void;
 }
 
 /**
- * The canonical encoding of a whole state: how many entries, then each with its length, by ascending
- * key. Equal states give equal bytes.
+ * Encodes a state canonically: the entry count, then the length-prefixed entries in key order.
+ * Equal states encode to equal bytes.
  */
 export function encodeState(state: Entries): Uint8Array {
   const writer = new ByteWriter().number(state.size);
@@ -136,7 +146,10 @@ export function encodeState(state: Entries): Uint8Array {
 }
 
 /**
- * Joins an encoded state into `state`: all of it or, unless it answers `added` or `known`, nothing.
+ * Atomically joins the output of {@linkcode encodeState} into `state`.
+ *
+ * @param nowMs Local time in Unix milliseconds.
+ * @returns `added` or `known` on success. Any other outcome leaves `state` unchanged.
  *
  * @example
  * ```ts
@@ -162,7 +175,7 @@ export function joinState(state: Entries, encoded: Uint8Array, nowMs: number): J
   return reader.end ? joinAll(state, entries, nowMs) : "malformed";
 }
 
-/** Joins entries with different keys: all of them or, unless it answers `added` or `known`, none. */
+/** Atomically joins entries with distinct keys. If any entry is rejected, none is applied. */
 export function joinAll(
   state: Entries,
   entries: readonly Uint8Array[],

@@ -1,23 +1,23 @@
 /**
- * Ids of 64 bits for entries: a hash of their canonical bytes. Equal entries have equal ids in every
- * replica, and one in 37 million sets of a million entries has two entries with the same id.
+ * 64-bit entry IDs, computed by hashing the canonical encoding. An entry has the same ID on every
+ * replica. The probability of a collision among a million entries is 1 in 37 million.
  *
- * The hash is that of MurmurHash3 with two lanes of 32 bits. It is not cryptographic: a malicious writer
- * can make two entries with the same id, and then strategies that compare ids transfer only one of them.
- * delta transfers both.
+ * The hash is a MurmurHash3 variant with two 32-bit lanes and is not cryptographic. If a malicious
+ * writer creates two entries with the same ID, ID-based strategies transfer only one of them. The
+ * delta strategy transfers both.
  *
  * @module
  */
 import type { ByteReader, ByteWriter } from "./bytes.ts";
 import type { Entries } from "./entries.ts";
 
-/** 64 bits, as two unsigned halves: JavaScript has no fast integer of that size. */
+/** A 64-bit ID, stored as two unsigned halves because JavaScript has no fast 64-bit integer. */
 export interface EntryId {
   readonly high: number;
   readonly low: number;
 }
 
-/** Spreads every bit of a 32-bit integer over all of them (the end of MurmurHash3). */
+/** Applies the MurmurHash3 32-bit finalizer (fmix32). */
 export function mix32(value: number): number {
   let mixed = Math.imul(value ^ (value >>> 16), 0x85ebca6b);
   mixed = Math.imul(mixed ^ (mixed >>> 13), 0xc2b2ae35);
@@ -28,7 +28,7 @@ export function entryId(entry: Uint8Array): EntryId {
   let a = 0x9368e53c;
   let b = 0x586dcd20;
   for (let i = 0; i < entry.length; i += 4) {
-    // Missing bytes at the end count as 0; the length distinguishes them from real zeros.
+    // The last word is zero-padded. Mixing in the length distinguishes padding from real zeros.
     const word =
       entry[i]! | (entry[i + 1]! << 8) | (entry[i + 2]! << 16) | (entry[i + 3]! << 24) | 0;
     a ^= Math.imul(rotate(Math.imul(word, 0x239b961b), 15), 0xab0e9789);
@@ -52,7 +52,7 @@ export function equalIds(a: EntryId, b: EntryId): boolean {
   return a.high === b.high && a.low === b.low;
 }
 
-/** Appends 64 bits in eight bytes. */
+/** Appends an ID as eight bytes. */
 export function writeId(writer: ByteWriter, { high, low }: EntryId): void {
   writer.fixed(high).fixed(low);
 }
@@ -66,8 +66,8 @@ export function hexOf({ high, low }: EntryId): string {
 }
 
 /**
- * The digest of a state: the ids of its entries, joined by exclusive or. Equal states have equal
- * digests; an empty one has 0. It does not protect against forgery.
+ * Returns the XOR of all entry hashes as 16 hex digits. Equal states have equal digests, and the
+ * empty state has digest 0. The digest is not cryptographically secure.
  *
  * @example
  * ```ts

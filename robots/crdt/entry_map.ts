@@ -1,6 +1,6 @@
 /**
- * A map from keys to values of a join-semilattice, joined key by key: the base of every type whose
- * entries do not depend on each other.
+ * Base class for CRDTs with independent entries: a map of join-semilattice values, joined key by
+ * key.
  *
  * @module
  */
@@ -8,49 +8,60 @@ import { ByteReader, ByteWriter, equalBytes } from "./bytes.ts";
 import type { Entries, EntryWatcher, JoinOutcome } from "./entries.ts";
 
 /**
- * The join of two values, or why it was refused. The value is `undefined` when the key was absent and the
- * entry is obsolete.
+ * The joined value, or the reason for rejection. The value is `undefined` if the key is absent and
+ * the incoming entry is obsolete.
  */
-export type Joined<V> =
+export type JoinResult<V> =
   | { readonly value: V | undefined }
   | { readonly refused: "ahead" | "conflict" };
 
-interface Weighed<V> {
+interface Evaluation<V> {
   readonly outcome: JoinOutcome;
   readonly key?: string;
-  readonly theirs?: V;
+  readonly remote?: V;
   readonly value?: V | undefined;
 }
 
-/** @typeParam V A value: never changed in place. */
+/**
+ * Implements {@linkcode Entries} given a join function and a codec for values. @typeParam V The
+ * value type. Values are treated as immutable.
+ */
 export abstract class EntryMap<V> implements Entries {
   readonly #values = new Map<string, V>();
-  /** Entries are small and many: a buffer for each would cost more than all the rest. */
+  /**
+   * Reused for all entries, because allocating a buffer per entry would dominate the encoding cost.
+   */
   readonly #writer = new ByteWriter();
   #watcher: EntryWatcher | undefined;
 
   /**
-   * The least upper bound of two values, or of nothing and `theirs`. Must return `mine` itself, the
-   * same object, when `theirs` adds nothing to it.
+   * Returns the least upper bound of two values. Must return the `local` object itself if `remote`
+   * adds nothing.
    */
   protected abstract joinValues(
-    mine: V | undefined,
-    theirs: V,
+    local: V | undefined,
+    remote: V,
     nowMs: number,
     key: string,
-  ): Joined<V>;
+  ): JoinResult<V>;
+  /** Writes the canonical encoding of a value. Equal values must produce equal bytes. */
   protected abstract writeValue(writer: ByteWriter, value: V): void;
-  /** Reads what {@linkcode writeValue} wrote and calls `reader.fail()` for what it never writes. */
+  /**
+   * Decodes the output of {@linkcode writeValue}. Must call `reader.fail()` on non-canonical input.
+   */
   protected abstract readValue(reader: ByteReader, key: string): V;
 
+  /** Number of entries, including tombstones. */
   get size(): number {
     return this.#values.size;
   }
 
+  /** Returns all entry keys, sorted by UTF-16 code units. */
   keys(): Iterable<string> {
     return [...this.#values.keys()].sort();
   }
 
+  /** Returns the encoded entry at `key`, or `undefined` if there is none. */
   entry(key: string): Uint8Array | undefined {
     const value = this.#values.get(key);
     if (value === undefined) return undefined;
@@ -58,21 +69,25 @@ export abstract class EntryMap<V> implements Entries {
     return this.#writer.finish();
   }
 
+  /** Returns the key of an encoded entry, or `undefined` if the entry is malformed. */
   keyOf(entry: Uint8Array): string | undefined {
     return this.#decode(entry)?.key;
   }
 
+  /** Returns the outcome that {@linkcode join} would have, without changing the state. */
   check(entry: Uint8Array, nowMs: number): JoinOutcome {
-    return this.#weigh(entry, nowMs).outcome;
+    return this.#evaluate(entry, nowMs).outcome;
   }
 
+  /** Joins one encoded entry into the state. @param nowMs Local time in Unix milliseconds. */
   join(entry: Uint8Array, nowMs: number): JoinOutcome {
-    const { outcome, key, theirs, value } = this.#weigh(entry, nowMs);
+    const { outcome, key, remote, value } = this.#evaluate(entry, nowMs);
     if (outcome === "added") this.put(key!, value!);
-    if (outcome === "added" || outcome === "known") this.afterJoin(key!, theirs!);
+    if (outcome === "added" || outcome === "known") this.afterJoin(key!, remote!);
     return outcome;
   }
 
+  /** Reports all future changes to `watcher`, replacing any previous watcher. */
   watch(watcher: EntryWatcher): void {
     this.#watcher = watcher;
   }
@@ -81,55 +96,55 @@ export abstract class EntryMap<V> implements Entries {
     return this.#values.get(key.toWellFormed());
   }
 
-  /** Called after every join that was not refused, for types that track what they have seen. */
+  /** Hook called after every accepted join, for types that track seen versions. */
   protected afterJoin(_key: string, _theirs: V): void {}
 
-  /** All values, in any order. */
+  /** Returns all key-value pairs in unspecified order. */
   protected values(): Iterable<readonly [key: string, value: V]> {
     return this.#values;
   }
 
-  /** Sets the value at `anyKey`, which must not be below the one that was there. */
-  protected put(anyKey: string, value: V): void {
-    // Keys are compared in the form that they have after encoding.
-    const key = anyKey.toWellFormed();
+  /** Stores `value`, which must not precede the current value in the lattice order. */
+  protected put(rawKey: string, value: V): void {
+    // Replace lone surrogates so that the key matches its decoded form on other replicas.
+    const key = rawKey.toWellFormed();
     const before = this.#values.get(key);
     this.#values.set(key, value);
-    this.#tell(key, before, value);
+    this.#notify(key, before, value);
   }
 
-  /** Removes `key`, for types that collect garbage. */
+  /** Removes `key` during garbage collection. */
   protected drop(key: string): void {
     const before = this.#values.get(key);
     if (before === undefined) return;
     this.#values.delete(key);
-    this.#tell(key, before, undefined);
+    this.#notify(key, before, undefined);
   }
 
-  #weigh(entry: Uint8Array, nowMs: number): Weighed<V> {
+  #evaluate(entry: Uint8Array, nowMs: number): Evaluation<V> {
     const decoded = this.#decode(entry);
     if (decoded === undefined) return { outcome: "malformed" };
     const { key, value } = decoded;
-    const mine = this.#values.get(key);
-    const joined = this.joinValues(mine, value, nowMs, key);
+    const local = this.#values.get(key);
+    const joined = this.joinValues(local, value, nowMs, key);
     if ("refused" in joined) return { outcome: joined.refused };
-    if (joined.value === mine) return { outcome: "known", key, theirs: value };
-    return { outcome: "added", key, theirs: value, value: joined.value };
+    if (joined.value === local) return { outcome: "known", key, remote: value };
+    return { outcome: "added", key, remote: value, value: joined.value };
   }
 
-  #tell(key: string, before: V | undefined, after: V | undefined): void {
+  #notify(key: string, before: V | undefined, after: V | undefined): void {
     if (this.#watcher === undefined) return;
-    // One after the other: the buffer may be another one once it has grown.
+    // Write both entries before taking views, because a write may reallocate the buffer.
     const writer = this.#writer.clear();
     if (before !== undefined) this.#write(writer, key, before);
     const { length } = writer;
     if (after !== undefined) this.#write(writer, key, after);
-    const [was, is] = [writer.view(0, length), writer.view(length)];
-    if (equalBytes(was, is)) return;
+    const [oldBytes, newBytes] = [writer.view(0, length), writer.view(length)];
+    if (equalBytes(oldBytes, newBytes)) return;
     this.#watcher.changed(
       key,
-      before === undefined ? undefined : was,
-      after === undefined ? undefined : is,
+      before === undefined ? undefined : oldBytes,
+      after === undefined ? undefined : newBytes,
     );
   }
 

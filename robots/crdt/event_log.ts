@@ -1,44 +1,50 @@
 /**
- * A log of events by many authors, delivered in causal order: an event comes after everything that had
- * been delivered to its author when it was written. Entries may arrive in any order and never change.
+ * Multi-author event log with causal delivery: an event is delivered after every event its author
+ * had consumed before writing it. Entries are immutable and may arrive in any order.
  *
  * ```text
  * key     author, "/", number from 1 (ordered_number.ts)
- * entry   key, what it comes after as a version vector, payload as bytes
+ * entry   key, dependencies as a version vector, payload as bytes
  * ```
  *
- * Keys of one author are adjacent and sort by number, unless another author's name begins with this name
- * and "/".
+ * An author's keys are adjacent and sort by sequence number, unless another author's name starts
+ * with that name followed by "/".
  *
  * @module
  */
+import { InvalidValueError } from "../errors.ts";
 import { type ByteReader, type ByteWriter, equalBytes } from "./bytes.ts";
 import { CausalOrder } from "./causal_order.ts";
 import type { VersionRun } from "./entries.ts";
-import { EntryMap, type Joined } from "./entry_map.ts";
-import { HeldVersions } from "./held_versions.ts";
+import { EntryMap, type JoinResult } from "./entry_map.ts";
+import { VersionIndex } from "./version_index.ts";
 import { numberedKey, parseNumberedKey } from "./ordered_number.ts";
 import { readVersions, type VersionVector, versionOf, writeVersions } from "./version_vector.ts";
 
+/** Unique identifier of an event in an {@linkcode EventLog}. */
 export interface EventId {
+  /** Name of the replica that wrote the event. */
   readonly author: string;
-  /** From 1, without a gap. */
+  /** Per-author sequence number, consecutive from 1. */
   readonly seq: number;
 }
 
+/** An event with its causal dependencies. */
 export interface LoggedEvent extends EventId {
   /**
-   * The last event of each other author that must be delivered before this one, without those that
-   * follow from another of these events or from the author's own previous one.
+   * Direct dependencies: for each other author, the last event that must be delivered first. Omits
+   * events implied by another dependency or by the author's previous event.
    */
   readonly after: VersionVector;
-  /** Must not be changed. */
+  /** Application data. Do not modify. */
   readonly payload: Uint8Array;
 }
 
 /**
- * An author that returns must have kept all its own events, or take a new name: a second event with the
- * same number is a conflict, and replicas refuse it.
+ * A replicated log that delivers events in causal order.
+ *
+ * After a restart, an author must restore all of its events or use a new name. Replicas reject a
+ * reused sequence number as a conflict.
  *
  * @example
  * ```ts
@@ -58,52 +64,58 @@ export interface LoggedEvent extends EventId {
  * ```
  */
 export class EventLog extends EntryMap<LoggedEvent> {
+  /** Name of this replica. */
   readonly author: string;
-  /** Origins are authors, versions the numbers of events. */
-  readonly versions = new HeldVersions();
+  /** Version index, with authors as origins and sequence numbers as versions. */
+  readonly versions = new VersionIndex();
   readonly #order = new CausalOrder<LoggedEvent>((author, seq) => this.event(author, seq));
-  /** The last event of each author that is held or that another one depends on. */
-  readonly #named = new Map<string, number>();
-  /** The dependencies of this author's own events. */
-  readonly #said = new Map<string, number>();
+  /** Highest sequence number per author that is stored or referenced as a dependency. */
+  readonly #highestKnown = new Map<string, number>();
+  /** Dependencies already declared by the local author's events. */
+  readonly #declaredDependencies = new Map<string, number>();
 
   /**
-   * @param author The name of this replica, which no other replica uses.
-   * @throws RangeError when it is empty.
+   * Creates an empty log.
+   *
+   * @param author Unique name of this replica.
+   * @throws InvalidValueError if `author` is empty.
    */
   constructor(author: string) {
     super();
     this.author = author.toWellFormed();
-    if (author === "")
-      throw new RangeError("cannot make an event log because the author has no name");
+    if (author === "") throw new InvalidValueError("event log author must not be empty");
   }
 
   /**
-   * Writes an event that depends on all events taken by {@linkcode takeDelivered}. Keeps a copy of
-   * `payload`. The event is delivered here, too, in its turn.
+   * Appends an event with a copy of `payload`. The event depends on all events returned by
+   * {@linkcode takeDelivered} so far, and is also delivered locally.
    *
-   * @throws RangeError when this author has written 2^53 - 1 events.
+   * @throws InvalidValueError if this author has already written 2^53 - 1 events.
    */
   append(payload: Uint8Array): EventId {
     const { author } = this;
     const seq = this.versions.lastOf(author) + 1;
     if (!Number.isSafeInteger(seq)) {
-      throw new RangeError(`cannot append because "${author}" has written ${seq - 1} events`);
+      throw new InvalidValueError(
+        `cannot append: author "${author}" has reached the limit of ${seq - 1} events`,
+      );
     }
     const after = new Map<string, number>();
     for (const [other, last] of this.#order.frontier) {
-      if (other !== author && last > versionOf(this.#said, other)) after.set(other, last);
+      if (other !== author && last > versionOf(this.#declaredDependencies, other))
+        after.set(other, last);
     }
     this.put(numberedKey(author, seq), { author, seq, after, payload });
     return { author, seq };
   }
 
+  /** Returns event `seq` of `author`, or `undefined` if it has not arrived. */
   event(author: string, seq: number): LoggedEvent | undefined {
     const key = this.versions.keyOf(author, seq);
     return key === undefined ? undefined : this.valueAt(key);
   }
 
-  /** The last event of each author that {@linkcode takeDelivered} has returned. */
+  /** Returns, per author, the last sequence number returned by {@linkcode takeDelivered}. */
   delivered(): VersionVector {
     return this.#order.delivered();
   }
@@ -114,51 +126,52 @@ export class EventLog extends EntryMap<LoggedEvent> {
   }
 
   /**
-   * The next events, at most `most`, each once and after those that it depends on. Among several
-   * that could be next, the first author's comes first, so the order does not depend on the order
-   * of arrival.
+   * Returns the next deliverable events in causal order. Each event is returned once. Ties are
+   * broken by author name rather than arrival order.
+   *
+   * @param limit Maximum number of events. Unlimited by default.
    */
-  takeDelivered(most = Infinity): LoggedEvent[] {
-    return this.#order.take(most);
+  takeDelivered(limit = Infinity): LoggedEvent[] {
+    return this.#order.take(limit);
   }
 
   /**
-   * Missing events: others with a higher number are here, or depend on them. By ascending author
-   * and number.
+   * Returns the ranges of events known to be missing because a stored event follows or depends on
+   * them, sorted by author and sequence number.
    */
   gaps(): VersionRun[] {
     const gaps: VersionRun[] = [];
     const held = Map.groupBy(this.versions.beyond(), ({ origin }) => origin);
-    for (const origin of [...this.#named.keys()].sort()) {
+    for (const origin of [...this.#highestKnown.keys()].sort()) {
       let next = this.versions.seenOf(origin) + 1;
       for (const { from, to } of held.get(origin) ?? []) {
         gaps.push({ origin, from: next, to: from - 1 });
         next = to + 1;
       }
-      const last = versionOf(this.#named, origin);
+      const last = versionOf(this.#highestKnown, origin);
       if (next <= last) gaps.push({ origin, from: next, to: last });
     }
     return gaps;
   }
 
   protected override joinValues(
-    mine: LoggedEvent | undefined,
-    theirs: LoggedEvent,
-  ): Joined<LoggedEvent> {
-    if (mine === undefined) return { value: theirs };
-    return equalEvents(mine, theirs) ? { value: mine } : { refused: "conflict" };
+    local: LoggedEvent | undefined,
+    remote: LoggedEvent,
+  ): JoinResult<LoggedEvent> {
+    if (local === undefined) return { value: remote };
+    return equalEvents(local, remote) ? { value: local } : { refused: "conflict" };
   }
 
   protected override put(key: string, event: LoggedEvent): void {
     const { author, seq, after } = event;
     super.put(key, { ...event, payload: new Uint8Array(event.payload) });
-    this.versions.hold(author, seq, key);
-    raise(this.#named, author, seq);
+    this.versions.add(author, seq, key);
+    raise(this.#highestKnown, author, seq);
     for (const [other, last] of after) {
-      raise(this.#named, other, last);
-      if (author === this.author) raise(this.#said, other, last);
+      raise(this.#highestKnown, other, last);
+      if (author === this.author) raise(this.#declaredDependencies, other, last);
     }
-    this.#order.arrived(author, seq);
+    this.#order.register(author, seq);
   }
 
   protected override writeValue(writer: ByteWriter, { after, payload }: LoggedEvent): void {

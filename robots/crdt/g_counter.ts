@@ -1,6 +1,5 @@
 /**
- * A counter that only grows: each node counts for itself, and the value is the sum (Shapiro, Preguiça,
- * Baquero and Zawirski 2011, specification 6).
+ * Grow-only counter. Each node increments its own entry, and the value is the sum of all entries.
  *
  * ```text
  * entry   node, count as a number, never 0
@@ -8,14 +7,17 @@
  *
  * @module
  */
+import { InvalidValueError } from "../errors.ts";
 import type { ByteReader, ByteWriter } from "./bytes.ts";
 import { CountVersions } from "./count_versions.ts";
 import type { Versions } from "./entries.ts";
-import { EntryMap, type Joined } from "./entry_map.ts";
+import { EntryMap, type JoinResult } from "./entry_map.ts";
 
 /**
- * A node that returns must recover its entry before it counts. Otherwise it repeats old numbers, and
- * these counts are lost.
+ * A grow-only counter (Shapiro, Preguiça, Baquero and Zawirski 2011, specification 6).
+ *
+ * After a restart, a node must restore its entry before incrementing. Otherwise increments are lost
+ * until it passes its previous count.
  *
  * @example
  * ```ts
@@ -30,39 +32,46 @@ import { EntryMap, type Joined } from "./entry_map.ts";
  * ```
  */
 export class GCounter extends EntryMap<number> {
+  /** Name of this replica. */
   readonly node: string;
+  /** Version index, with each node's count as its version. */
   readonly versions: Versions = new CountVersions(() => new Map(this.values()));
 
-  /** @param node The name of this replica, which no other replica uses. */
+  /**
+   * Creates a counter with value 0.
+   *
+   * @param node Unique name of this replica.
+   * @throws InvalidValueError if `node` is empty.
+   */
   constructor(node: string) {
     super();
     this.node = node.toWellFormed();
-    if (node === "") throw new RangeError("cannot make a counter because its node has no name");
+    if (node === "") throw new InvalidValueError("node name must not be empty");
   }
 
   /**
-   * Counts `by` more. By 0 it changes nothing.
+   * Increments the counter.
    *
-   * @throws RangeError when `by` is not whole and >= 0, or the value would be more than 2^53 - 1.
+   * @param by Amount to add. Defaults to 1; 0 is a no-op.
+   * @throws InvalidValueError if `by` is not a non-negative integer or the value would exceed 2^53
+   *   - 1.
    */
   increment(by = 1): void {
     if (!Number.isSafeInteger(by) || by < 0) {
-      throw new RangeError(
-        `cannot increment a counter because the step must be a whole number from 0 to 2^53 - 1: got ${by}`,
-      );
+      throw new InvalidValueError(`increment must be an integer from 0 to 2^53 - 1, got ${by}`);
     }
     const { value } = this;
     if (by > Number.MAX_SAFE_INTEGER - value) {
-      throw new RangeError(
-        `cannot increment a counter because its value must be at most 2^53 - 1: got ${by} on top of ${value}`,
+      throw new InvalidValueError(
+        `cannot increment counter: adding ${by} to ${value} would exceed 2^53 - 1`,
       );
     }
     if (by > 0) this.put(this.node, this.countOf(this.node) + by);
   }
 
   /**
-   * The sum over all nodes. Nodes that had received little from each other can exceed 2^53 - 1
-   * together: then it is 2^53 - 1, in every replica, and the entries stay exact.
+   * Sum over all nodes. If concurrent increments exceed 2^53 - 1, the value saturates on every
+   * replica while the per-node counts stay exact.
    */
   get value(): number {
     let sum = 0;
@@ -70,12 +79,13 @@ export class GCounter extends EntryMap<number> {
     return Math.min(sum, Number.MAX_SAFE_INTEGER);
   }
 
+  /** Returns the total contributed by `node`, or 0 for an unknown node. */
   countOf(node: string): number {
     return this.valueAt(node) ?? 0;
   }
 
-  protected override joinValues(mine: number | undefined, theirs: number): Joined<number> {
-    return { value: Math.max(mine ?? 0, theirs) };
+  protected override joinValues(local: number | undefined, remote: number): JoinResult<number> {
+    return { value: Math.max(local ?? 0, remote) };
   }
 
   protected override writeValue(writer: ByteWriter, count: number): void {

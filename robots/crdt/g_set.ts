@@ -1,15 +1,17 @@
 /**
- * A set of texts that only grows (Shapiro, Preguiça, Baquero and Zawirski 2011, "A comprehensive study
- * of Convergent and Commutative Replicated Data Types", specification 11).
+ * Grow-only set (G-Set).
  *
  * @module
  */
-import { EntryMap, type Joined } from "./entry_map.ts";
+import { EntryMap, type JoinResult } from "./entry_map.ts";
 
-/** An element is its key, without a value. */
+/** Placeholder value: elements are stored as keys. */
 const PRESENT = true;
 
 /**
+ * A grow-only set of strings (Shapiro, Preguiça, Baquero and Zawirski 2011, "A comprehensive study
+ * of Convergent and Commutative Replicated Data Types", specification 11).
+ *
  * @example
  * ```ts
  * import { GSet } from "./g_set.ts";
@@ -18,24 +20,25 @@ const PRESENT = true;
  * ```
  */
 export class GSet extends EntryMap<typeof PRESENT> {
-  /** Returns whether `element` was new. */
+  /** Adds `element` and returns whether it was new. */
   add(element: string): boolean {
     if (this.has(element)) return false;
     this.put(element, PRESENT);
     return true;
   }
 
+  /** Returns whether `element` is in the set. */
   has(element: string): boolean {
     return this.valueAt(element) === PRESENT;
   }
 
-  /** Ascending by UTF-16 code units. */
+  /** Returns the elements, sorted by UTF-16 code units. */
   elements(): Iterable<string> {
     return this.keys();
   }
 
-  protected override joinValues(mine: true | undefined): Joined<true> {
-    return { value: mine ?? PRESENT };
+  protected override joinValues(local: true | undefined): JoinResult<true> {
+    return { value: local ?? PRESENT };
   }
 
   protected override writeValue(): void {}

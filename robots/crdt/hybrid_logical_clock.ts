@@ -1,91 +1,99 @@
 /**
- * Hybrid logical clocks: stamps close to the wall clock that respect causality. A node gives later stamps
- * than all it has seen, even if its wall clock is behind (Kulkarni, Demirbas, Madeppa, Avva and Leone
- * 2014, "Logical Physical Clocks").
+ * Hybrid logical clocks (HLC): timestamps that stay close to wall time and respect causality. A
+ * node issues timestamps later than any it has observed, even if its wall clock is behind.
  *
- * ## Wrong clocks
+ * ## Clock skew
  *
- * The original either follows a stamp or refuses it. If a clock is an hour ahead for one write, either
- * all clocks follow it, or its writes are refused for an hour. Here stamps begin with an era instead. A
- * clock follows stamps up to {@linkcode FUTURE_MS_MAX} ahead. After a stamp further ahead, perhaps its
- * own, the next write of a node begins a new era at the time of its wall clock. That write is later than
- * all it has seen, and nodes that receive it continue in its era. So no write is refused and no clock is
- * moved: writes of a wrong clock win over concurrent ones, and over no others.
+ * A standard HLC either adopts or rejects a remote timestamp. If one clock is an hour fast for a
+ * single write, either all clocks jump ahead or that node's writes are rejected for an hour. This
+ * variant prefixes timestamps with an era. A clock adopts timestamps up to
+ * {@linkcode FUTURE_MS_MAX} ahead. After it observes one further ahead, possibly its own, its next
+ * write starts a new era at the local wall time. That write sorts after everything the node has
+ * observed, and receivers continue in the new era. No write is rejected and no clock jumps: a write
+ * from a fast clock wins only against concurrent writes.
  *
  * @module
  */
+import { InvalidValueError } from "../errors.ts";
 import type { ByteReader, ByteWriter } from "./bytes.ts";
 
-/** When a write was made. Compared in this order: era, wall clock, counter. */
-export interface Time {
-  /** How often a clock had been found far ahead: 0 as long as clocks agree to a minute. */
+/** Time of a write, ordered by era, then wall time, then counter. */
+export interface HlcTime {
+  /** Number of resets caused by clock skew. Stays 0 while clocks agree to within a minute. */
   readonly era: number;
-  /** Milliseconds since the Unix epoch, by the fastest clock involved. */
+  /** Milliseconds since the Unix epoch, according to the fastest clock observed. */
   readonly wallMs: number;
-  /** Distinguishes writes of one millisecond. */
+  /** Logical counter that orders writes within one millisecond. */
   readonly counter: number;
 }
 
-/** Totally ordered: by time, then node. No two writes share one. */
-export interface Stamp extends Time {
-  /** The writer. Only one process at a time uses a name. */
+/** Unique hybrid logical clock timestamp of a write, totally ordered by time and then by node. */
+export interface HlcTimestamp extends HlcTime {
+  /** Name of the writing node. Only one process may use a name at a time. */
   readonly node: string;
 }
 
 /**
- * How far ahead of the local time a stamp may be so that the clock follows it. Clocks that differ by up
- * to a minute work together, and the last write wins.
+ * Maximum lead over local time at which a remote timestamp is adopted without starting a new era.
  */
 export const FUTURE_MS_MAX = 60_000;
 
-/** More writes than are possible in one millisecond. */
+/** Largest logical counter value, far above any achievable number of writes per millisecond. */
 export const COUNTER_MAX = 2 ** 32 - 1;
 
-/** The year 144,000: far enough below 2^53 that sums of times are exact. */
+/**
+ * Largest wall time (about the year 144,000), chosen so that the sum of two times is a safe
+ * integer.
+ */
 export const WALL_MS_MAX = Math.floor(Number.MAX_SAFE_INTEGER / 2);
 
-/** Below 0 when `a` comes before `b`, 0 when they are the same, above 0 otherwise. */
-export function compareStamps(a: Stamp, b: Stamp): number {
+/**
+ * Compares two timestamps. Returns a negative number if `a` is earlier, 0 if they are equal, and a
+ * positive number if `a` is later.
+ */
+export function compareStamps(a: HlcTimestamp, b: HlcTimestamp): number {
   const order = compareTimes(a, b);
   if (order !== 0 || a.node === b.node) return order;
   return a.node < b.node ? -1 : 1;
 }
 
-function compareTimes(a: Time, b: Time): number {
+function compareTimes(a: HlcTime, b: HlcTime): number {
   return a.era - b.era || a.wallMs - b.wallMs || a.counter - b.counter;
 }
 
 /**
- * Whether no honest node can have reached this era by `nowMs`. Each era takes a write, so there are never
- * more eras than milliseconds since 1970. This keeps the last era free: a new write can win over every
- * stamp that was accepted. If `nowMs` is NaN, all stamps are ahead.
+ * Returns whether the era is higher than a correct node could have reached by `nowMs`. Each era
+ * requires a write, so eras cannot outnumber the milliseconds since 1970. Rejecting higher eras
+ * ensures that a new write can supersede any accepted timestamp. Always true if `nowMs` is NaN.
  */
-export function isAhead({ era }: Time, nowMs: number): boolean {
+export function isAhead({ era }: HlcTime, nowMs: number): boolean {
   return !(era <= nowMs + FUTURE_MS_MAX);
 }
 
-export function writeTime(writer: ByteWriter, { era, wallMs, counter }: Time): void {
+export function writeTime(writer: ByteWriter, { era, wallMs, counter }: HlcTime): void {
   writer.number(era).number(wallMs).number(counter);
 }
 
-/** A time above the maxima makes `reader` fail. */
-export function readTime(reader: ByteReader): Time {
+/** Decodes a time. Fails `reader` if a field is out of range. */
+export function readTime(reader: ByteReader): HlcTime {
   const time = { era: reader.number(), wallMs: reader.number(), counter: reader.number() };
   if (Math.max(time.era, time.wallMs) > WALL_MS_MAX || time.counter > COUNTER_MAX) reader.fail();
   return time;
 }
 
-export function writeStamp(writer: ByteWriter, stamp: Stamp): void {
+export function writeStamp(writer: ByteWriter, stamp: HlcTimestamp): void {
   writeTime(writer, stamp);
   writer.text(stamp.node);
 }
 
-export function readStamp(reader: ByteReader): Stamp {
+export function readStamp(reader: ByteReader): HlcTimestamp {
   return { ...readTime(reader), node: reader.text() };
 }
 
 /**
- * Gives the stamps of one node, at most {@linkcode FUTURE_MS_MAX} ahead of the given time.
+ * A hybrid logical clock (Kulkarni, Demirbas, Madeppa, Avva and Leone 2014, "Logical Physical
+ * Clocks"). Issued timestamps are at most one minute ahead of local time; larger skew starts a new
+ * era instead.
  *
  * @example
  * ```ts
@@ -99,50 +107,49 @@ export function readStamp(reader: ByteReader): Stamp {
  * ```
  */
 export class HybridLogicalClock {
+  /** Node name included in every issued timestamp. */
   readonly node: string;
-  #latest: Time = { era: 0, wallMs: 0, counter: 0 };
+  #latest: HlcTime = { era: 0, wallMs: 0, counter: 0 };
 
+  /** Creates a clock at time zero. @param node Unique name of this node, used to break ties. */
   constructor(node: string) {
     this.node = node.toWellFormed();
   }
 
-  /** The latest time given or observed. */
-  get latest(): Time {
+  /** The latest time issued or observed. */
+  get latest(): HlcTime {
     return this.#latest;
   }
 
   /**
-   * A stamp for a write at `nowMs`: later than every stamp given or observed before.
+   * Issues a timestamp later than any issued or observed before.
    *
-   * @throws RangeError when `nowMs` is not a finite number, or no later stamp can be written.
+   * @param nowMs Local time in Unix milliseconds.
+   * @throws InvalidValueError if `nowMs` is not finite or the eras are exhausted.
    */
-  next(nowMs: number): Stamp {
+  next(nowMs: number): HlcTimestamp {
     if (!Number.isFinite(nowMs)) {
-      throw new RangeError(
-        `cannot give a stamp because the time must be a finite number: got ${nowMs}`,
-      );
+      throw new InvalidValueError(`nowMs must be a finite number, got ${nowMs}`);
     }
-    this.#latest = after(this.#latest, Math.min(Math.max(0, Math.trunc(nowMs)), WALL_MS_MAX));
+    this.#latest = nextTime(this.#latest, Math.min(Math.max(0, Math.trunc(nowMs)), WALL_MS_MAX));
     const { era, wallMs, counter } = this.#latest;
     return { era, wallMs, counter, node: this.node };
   }
 
-  /** From now on stamps are later than `time`. */
-  observe(time: Time): void {
+  /** Advances the clock so that future timestamps are later than `time`. */
+  observe(time: HlcTime): void {
     if (compareTimes(time, this.#latest) <= 0) return;
     const { era, wallMs, counter } = time;
     this.#latest = { era, wallMs, counter };
   }
 }
 
-/** The earliest time after `latest` that is close to the wall clock. */
-function after({ era, wallMs, counter }: Time, nowMs: number): Time {
+/** Returns the next time after the given one that stays close to `nowMs`. */
+function nextTime({ era, wallMs, counter }: HlcTime, nowMs: number): HlcTime {
   if (nowMs > wallMs) return { era, wallMs: nowMs, counter: 0 };
   if (wallMs <= nowMs + FUTURE_MS_MAX && counter < COUNTER_MAX) {
     return { era, wallMs, counter: counter + 1 };
   }
   if (era < WALL_MS_MAX) return { era: era + 1, wallMs: nowMs, counter: 0 };
-  throw new RangeError(
-    `cannot give a stamp because there are at most ${WALL_MS_MAX} eras: got all`,
-  );
+  throw new InvalidValueError(`cannot issue timestamp: all ${WALL_MS_MAX} eras are exhausted`);
 }

@@ -1,30 +1,33 @@
 /**
- * The encoding of what replicas of kv_map exchange besides entries.
+ * Encoding of the causal context that KvMap replicas exchange.
  *
  * ```text
- * context    stamp, origins, each: name, seen, seen less collected, collected less cut
+ * context    stamp, origins, each: name, seen, seen - collected, collected - cut
  * ```
  *
- * Differences cannot be negative, so cut <= collected <= seen holds for whatever is decoded.
+ * The differences are unsigned, so every decoded context satisfies cut <= collected <= seen.
  *
  * @module
  */
 import { ByteReader, ByteWriter } from "./bytes.ts";
-import { readStamp, type Stamp, writeStamp } from "./hybrid_logical_clock.ts";
+import { readStamp, type HlcTimestamp, writeStamp } from "./hybrid_logical_clock.ts";
 import { type VersionVector, versionOf } from "./version_vector.ts";
 
 export interface KvCausalContext {
-  /** The sender, and the latest time it knows of, that of removed tombstones included. */
-  readonly stamp: Stamp;
-  /** All writes up to here were seen. */
+  /** The sender's name and latest known time, which also covers collected tombstones. */
+  readonly stamp: HlcTimestamp;
+  /** Versions up to which the sender has seen every write. */
   readonly seen: VersionVector;
-  /** A value up to here that would win was deleted: see tombstone_collector.ts. */
+  /**
+   * Garbage collection horizon: an unknown value at or below it has been deleted. See
+   * tombstone_collector.ts.
+   */
   readonly collected: VersionVector;
-  /** Tombstones within it can be removed. */
+  /** Stable cut. Tombstones within the cut can be removed. */
   readonly cut: VersionVector;
 }
 
-/** Name and three numbers. */
+/** Minimum encoded size of an origin: a name and three varints. */
 const ORIGIN_BYTES_MIN = 4;
 
 export function encodeCausalContext({ stamp, seen, collected, cut }: KvCausalContext): Uint8Array {
@@ -33,20 +36,22 @@ export function encodeCausalContext({ stamp, seen, collected, cut }: KvCausalCon
   const origins = [...new Set([...seen.keys(), ...collected.keys(), ...cut.keys()])].sort();
   writer.number(origins.length);
   for (const origin of origins) {
-    // A life may be forgotten in `seen` and still be named in the others.
-    const most = seen.get(origin) ?? collected.get(origin) ?? versionOf(cut, origin);
-    const dead = Math.min(most, versionOf(collected, origin));
-    const least = Math.min(dead, versionOf(cut, origin));
+    // An ended generation may be pruned from `seen` but still appear in the other two vectors.
+    const seenVersion = seen.get(origin) ?? collected.get(origin) ?? versionOf(cut, origin);
+    const collectedVersion = Math.min(seenVersion, versionOf(collected, origin));
+    const cutVersion = Math.min(collectedVersion, versionOf(cut, origin));
     writer
       .text(origin)
-      .number(most)
-      .number(most - dead)
-      .number(dead - least);
+      .number(seenVersion)
+      .number(seenVersion - collectedVersion)
+      .number(collectedVersion - cutVersion);
   }
   return writer.finish();
 }
 
-/** @returns `undefined` unless `bytes` are an encoding by {@linkcode encodeCausalContext}. */
+/**
+ * Decodes the output of {@linkcode encodeCausalContext}. Returns `undefined` for malformed input.
+ */
 export function decodeCausalContext(bytes: Uint8Array): KvCausalContext | undefined {
   const reader = new ByteReader(bytes);
   const stamp = readStamp(reader);
@@ -54,14 +59,14 @@ export function decodeCausalContext(bytes: Uint8Array): KvCausalContext | undefi
   let last = "";
   for (let count = reader.count(ORIGIN_BYTES_MIN); count > 0 && reader.ok; count--) {
     const origin = reader.text();
-    const most = reader.number();
-    const dead = most - reader.number();
-    const least = dead - reader.number();
+    const seenVersion = reader.number();
+    const collectedVersion = seenVersion - reader.number();
+    const cutVersion = collectedVersion - reader.number();
     // Origin names must not be empty.
-    if (origin <= last || most === 0 || least < 0) reader.fail();
-    seen!.set(origin, most);
-    if (dead > 0) collected!.set(origin, dead);
-    if (least > 0) cut!.set(origin, least);
+    if (origin <= last || seenVersion === 0 || cutVersion < 0) reader.fail();
+    seen!.set(origin, seenVersion);
+    if (collectedVersion > 0) collected!.set(origin, collectedVersion);
+    if (cutVersion > 0) cut!.set(origin, cutVersion);
     last = origin;
   }
   if (!reader.end || stamp.node === "") return undefined;

@@ -1,58 +1,69 @@
 /**
- * A replicated map from keys to bytes or texts. The last write to a key wins, vector clocks distinguish later
- * writes from concurrent ones, and tombstones are removed once all replicas have seen them
+ * Replicated map from keys to bytes or strings. The last write wins, vector clocks detect
+ * concurrent writes, and tombstones are collected once all replicas have seen them
  * (tombstone_collector.ts).
  *
- * An entry is a key and its winning write (kv_write.ts). A write is never changed after it was made, so
- * its clock says what its writer knew. The clocks of writes that lose to it elsewhere are not merged into
- * it: the entry would change without a new number, and replicas that have seen the number would never
- * receive it. Concurrent writes are therefore noted beside the state, see {@linkcode KvMap.history}.
+ * An entry is a key and its winning write (kv_write.ts). Writes are immutable, so a write's clock
+ * records what its writer had seen. Merging the clocks of losing writes into the winner would
+ * change the entry without changing its version, and replicas that had seen that version would
+ * never receive the change. Concurrent writes are therefore tracked outside the replicated state;
+ * see {@linkcode KvMap.history}.
  *
  * @module
  */
 import type { ByteReader, ByteWriter } from "./bytes.ts";
-import type { HeldHere, CausalContext } from "./entries.ts";
-import { EntryMap, type Joined } from "./entry_map.ts";
-import { ReplacedVersions } from "./held_versions.ts";
-import { HybridLogicalClock, isAhead, type Stamp } from "./hybrid_logical_clock.ts";
+import type { LocalCoverage, CausalContext } from "./entries.ts";
+import { EntryMap, type JoinResult } from "./entry_map.ts";
+import { SupersedingVersionIndex } from "./version_index.ts";
+import { HybridLogicalClock, isAhead, type HlcTimestamp } from "./hybrid_logical_clock.ts";
 import { decodeCausalContext, encodeCausalContext } from "./kv_causal_context.ts";
 import {
   clockOf,
-  isFollowed,
+  isCoveredBy,
   joinWrites,
   type KvValue,
   type KvWrite,
   NO_CLOCK,
-  partsOf,
-  readWrite,
-  writeWrite,
+  splitClock,
+  readKvWrite,
+  writeKvWrite,
 } from "./kv_write.ts";
-import { endedGenerationsOf, forgetEnded, isEndedGenerations, lastGenerationIn } from "./lives.ts";
+import {
+  endedGenerationsOf,
+  pruneEnded,
+  isEndedGenerations,
+  lastGenerationIn,
+} from "./generations.ts";
 import type { SeenBy } from "./stable_cut.ts";
 import { keysWithin, type Tombstone, TombstoneCollector } from "./tombstone_collector.ts";
 import { mergeClocks, type VectorClock } from "./vector_clock.ts";
 import { exceedsVersions, mergeVersions, type VersionVector, versionOf } from "./version_vector.ts";
 
-/** The write that decided the state of a key. */
+/** Metadata of the winning write to a key. */
 export interface KvHistory {
-  /** When and by which node the winning write was made. */
-  readonly stamp: Stamp;
-  /** The writes to the key that its writer knew of, and the write itself. */
+  /** Time and node of the write. */
+  readonly stamp: HlcTimestamp;
+  /**
+   * Vector clock covering this write and the earlier writes to the key that the writer had seen.
+   */
   readonly clock: VectorClock;
+  /** Whether the write is a deletion. */
   readonly deleted: boolean;
   /**
-   * Whether a concurrent write lost to this one. Replicas can differ, because not every replica receives
-   * every write.
+   * Whether a concurrent write lost to this one. May differ between replicas, because not every
+   * replica receives every write.
    */
   readonly contested: boolean;
 }
 
-/** Other nodes whose version vectors are kept: as many as a replica has sync sessions. */
+/** Maximum number of peer version vectors retained. Matches the limit on sync sessions. */
 export const NODES_MAX = 256;
 
 /**
- * A node that returns must have kept all its own writes, or take a new name: otherwise it uses numbers
- * twice.
+ * A last-writer-wins map with conflict detection and tombstone garbage collection.
+ *
+ * After a restart, a node must restore all of its writes or use a new name. Otherwise it reuses
+ * version numbers.
  *
  * @example
  * ```ts
@@ -70,30 +81,34 @@ export const NODES_MAX = 256;
  * ```
  */
 export class KvMap extends EntryMap<KvWrite> {
+  /** Name of this replica. */
   readonly node: string;
-  readonly versions: ReplacedVersions;
-  /** Called when a key gets a value, or has none any more. Must not change the state. */
-  turned: (key: string, isThere: boolean) => void = () => {};
+  /** Index of writes by node and version. */
+  readonly versions: SupersedingVersionIndex;
+  /** Called when a key gains or loses its value. Must not modify the map. */
+  onPresenceChange: (key: string, isPresent: boolean) => void = () => {};
   readonly #clock: HybridLogicalClock;
   readonly #tombstones = new Set<string>();
-  /** All writes to a key that are known here, if some are concurrent with the winning one. */
+  /** Merged clock of all known writes, for each key that has writes concurrent with the winner. */
   readonly #concurrent = new Map<string, VectorClock>();
   readonly #collector = new TombstoneCollector();
-  /** What other nodes have seen; the node that has been silent longest comes first. */
+  /** Version vectors reported by peers, least recently updated first. */
   readonly #seenBy = new Map<string, VersionVector>();
 
   /**
-   * @param node The name of this replica, which no other replica uses.
-   * @throws RangeError when it is empty.
+   * Creates an empty map.
+   *
+   * @param node Unique name of this replica.
+   * @throws InvalidValueError if `node` is empty.
    */
   constructor(node: string) {
     super();
     this.#clock = new HybridLogicalClock(node);
     this.node = this.#clock.node;
-    this.versions = new ReplacedVersions(this.node);
+    this.versions = new SupersedingVersionIndex(this.node);
   }
 
-  /** What replicas exchange about {@linkcode seenBy} and {@linkcode collected}. */
+  /** Metadata that replicas exchange to update {@linkcode seenBy} and {@linkcode collected}. */
   get causalContext(): CausalContext {
     return {
       encode: () =>
@@ -103,67 +118,78 @@ export class KvMap extends EntryMap<KvWrite> {
           collected: this.#collector.collected,
           cut: this.#collector.cut,
         }),
-      outdatedFor: (theirs) =>
-        keysWithin(this.#listTombstones(), decodeCausalContext(theirs)?.cut ?? new Map()),
-      merge: (theirs, held, nowMs) => this.#mergeContext(theirs, held, nowMs),
+      outdatedFor: (remote) =>
+        keysWithin(this.#listTombstones(), decodeCausalContext(remote)?.cut ?? new Map()),
+      merge: (remote, coverage, nowMs) => this.#mergeContext(remote, coverage, nowMs),
     };
   }
 
-  /** Keys that have a value; {@linkcode size} counts tombstones, too. */
+  /** Number of keys with a value. Unlike {@linkcode size}, this excludes tombstones. */
   get liveCount(): number {
     return this.size - this.#tombstones.size;
   }
 
   /**
-   * Sets `key` to a copy of `value`. It wins over every write that is known here.
+   * Sets `key` to a copy of `value`, superseding every locally known write.
    *
-   * @throws RangeError when this node has written 2^53 - 1 times.
+   * @param nowMs Local time in Unix milliseconds.
+   * @returns The timestamp of the write.
+   * @throws InvalidValueError if `nowMs` is not finite or this node has made 2^53 - 1 writes.
    */
-  set(key: string, value: KvValue, nowMs: number): Stamp {
-    // Halves of characters would not get to others.
+  set(key: string, value: KvValue, nowMs: number): HlcTimestamp {
+    // Lone surrogates do not survive UTF-8 encoding, so replace them locally too.
     const copy = typeof value === "string" ? value.toWellFormed() : new Uint8Array(value);
     return this.#write(key, copy, nowMs);
   }
 
   /**
-   * Deletes `key`. Without a value here nothing is written, and the answer is `undefined`.
+   * Deletes `key` by writing a tombstone.
    *
-   * @throws RangeError as {@linkcode set}.
+   * @param nowMs Local time in Unix milliseconds.
+   * @returns The timestamp of the deletion, or `undefined` if the key has no value and nothing was
+   *   written.
+   * @throws InvalidValueError under the same conditions as {@linkcode set}.
    */
-  delete(key: string, nowMs: number): Stamp | undefined {
+  delete(key: string, nowMs: number): HlcTimestamp | undefined {
     return this.has(key) ? this.#write(key, undefined, nowMs) : undefined;
   }
 
   /**
-   * Makes all standing writes of an earlier life those of this one. They keep their times, so they win over no other
-   * write than before.
+   * Reassigns the surviving writes of an earlier generation to this replica. The writes keep their
+   * times, so conflicts resolve as before.
    *
-   * @param before The name of that life, less than that of this one.
+   * @param before Name of the earlier generation. Must sort before this replica's name.
    */
   takeOver(before: string): void {
     for (const key of this.keys()) {
       const write = this.valueAt(key)!;
       if (write.node !== before) continue;
       const clock = new Map(write.others).set(this.node, this.versions.nextOwn());
-      this.put(key, { ...write, node: this.node, ...partsOf(clock, this.node) });
+      this.put(key, { ...write, node: this.node, ...splitClock(clock, this.node) });
     }
   }
 
-  /** The value at `key`, which the caller must not change. */
+  /**
+   * Returns the value at `key`, or `undefined` if there is none. Do not modify the returned bytes.
+   */
   get(key: string): KvValue | undefined {
     return this.valueAt(key)?.value;
   }
 
+  /** Returns whether `key` has a value. */
   has(key: string): boolean {
     return this.get(key) !== undefined;
   }
 
-  /** The keys that have a value, ascending by UTF-16 code units. */
+  /** Returns the keys that have a value, sorted by UTF-16 code units. */
   liveKeys(): string[] {
     return [...this.keys()].filter((key) => this.has(key));
   }
 
-  /** The winning write to `key`; `undefined` if there was none or its tombstone has been removed. */
+  /**
+   * Returns metadata of the winning write to `key`, or `undefined` if the key was never written or
+   * its tombstone was collected.
+   */
   history(key: string): KvHistory | undefined {
     const write = this.valueAt(key);
     if (write === undefined) return undefined;
@@ -173,23 +199,23 @@ export class KvMap extends EntryMap<KvWrite> {
     return { stamp, clock: clockOf(write), deleted: value === undefined, contested };
   }
 
-  /** The node that made the winning write to `key`. */
+  /** Returns the node that made the winning write to `key`, if any. */
   writerOf(key: string): string | undefined {
     return this.valueAt(key)?.node;
   }
 
-  /** Whether a concurrent write to `key` lost to the winning one. */
+  /** Returns whether a concurrent write to `key` lost to the winning write. */
   isContested(key: string): boolean {
     return this.#concurrent.has(key.toWellFormed());
   }
 
   /**
-   * Removes the tombstones that no replica needs any more. Call it regularly: a call removes what two
-   * looks at `seenBy` have shown to be safe, this one and an earlier one (stable_cut.ts).
+   * Removes tombstones that no replica needs. Call this periodically: proving that removal is safe
+   * can take two calls (see stable_cut.ts).
    *
-   * @param seenBy What each living node has seen, as last reported. Nodes that are left out count as
-   * dead.
-   * @returns How many were removed.
+   * @param seenBy Last reported version vector of each live node. Omitted nodes are treated as
+   *   dead.
+   * @returns The number of tombstones removed.
    */
   collect(seenBy: SeenBy): number {
     const all = new Map(seenBy).set(this.node, this.versions.seen());
@@ -197,23 +223,23 @@ export class KvMap extends EntryMap<KvWrite> {
   }
 
   /**
-   * What each node has seen, as last reported, and this one: the argument of {@linkcode collect}, once
-   * dead nodes are removed and living ones that are absent are added with an empty vector. Keeps at most
-   * {@linkcode NODES_MAX} others and drops the one that has been silent longest.
+   * Last reported version vector of each node, including this one. Before passing it to
+   * {@linkcode collect}, remove dead nodes and add an empty vector for each missing live node. Only
+   * the 256 most recently updated peers are retained.
    */
   get seenBy(): ReadonlyMap<string, VersionVector> {
     return new Map(this.#seenBy).set(this.node, this.versions.seen());
   }
 
   /**
-   * Tombstones of writes up to here may have been removed. Not part of the state: a replica that has not
-   * seen all of these writes would take those it lacks for deleted.
+   * Versions up to which tombstones may have been collected. This is not part of the replicated
+   * state, because a replica that lacked some of these writes would treat them as deleted.
    */
   get collected(): VersionVector {
     return this.#collector.collected;
   }
 
-  /** Whether there is nothing left that {@linkcode collect} could remove, now or later. */
+  /** Whether {@linkcode collect} has no pending work. */
   get isCollected(): boolean {
     if (this.#tombstones.size > 0) return false;
     const { cut } = this.#collector;
@@ -222,14 +248,15 @@ export class KvMap extends EntryMap<KvWrite> {
   }
 
   /**
-   * Forgets the names of the lives of a node up to `life`, so that a thousand restarts take no more memory and
-   * traffic than one. All of them must have ended, and everything that anybody holds of them must be here, or
-   * a later write. Others forget them when they hold what is here.
+   * Prunes the generations of node `id` up to `generation` from version vectors, so that memory and
+   * traffic do not grow with restarts. These generations must have ended, and this replica must
+   * store or have superseded all of their surviving writes. Peers prune them after syncing with
+   * this replica.
    *
-   * Writes leave out of their clocks what all have forgotten. Where it is not forgotten yet such a write may
-   * wrongly count as contested.
+   * New writes omit fully pruned generations from their clocks. A replica that has not pruned them
+   * yet may incorrectly report such a write as contested.
    *
-   * @returns Whether there was anything to forget.
+   * @returns Whether any generation was pruned.
    */
   forgetGenerations(id: string, generation: number): boolean {
     const ended = endedGenerationsOf(id);
@@ -239,50 +266,53 @@ export class KvMap extends EntryMap<KvWrite> {
     return true;
   }
 
-  /** The number of the last life of a node up to `upTo` of which anybody has seen a write; or 0. */
+  /**
+   * Returns the latest generation of node `id`, at most `upTo`, from which any replica has seen a
+   * write, or 0 if there is none.
+   */
   lastGenerationOf(id: string, upTo = Infinity): number {
-    // Others may name a life whose writes were replaced before they got here.
-    const named = [...this.seenBy.values()].map((seen) => lastGenerationIn(seen, id, upTo));
-    return Math.max(...named, this.versions.lastGenerationOf(id, upTo));
+    // Peers may know a generation whose writes were superseded before reaching this replica.
+    const reported = [...this.seenBy.values()].map((seen) => lastGenerationIn(seen, id, upTo));
+    return Math.max(...reported, this.versions.lastGenerationOf(id, upTo));
   }
 
   protected override joinValues(
-    mine: KvWrite | undefined,
-    theirs: KvWrite,
+    local: KvWrite | undefined,
+    remote: KvWrite,
     nowMs: number,
-  ): Joined<KvWrite> {
-    const joined = mine === undefined ? theirs : joinWrites(mine, theirs);
-    if (joined === mine) return { value: mine };
-    // Checked first, because an invented stamp must not move the clock.
-    if (isAhead(theirs, nowMs)) return { refused: "ahead" };
-    if (theirs.value === undefined) {
-      const isObsolete = mine === undefined && this.#collector.isObsolete(clockOf(theirs));
+  ): JoinResult<KvWrite> {
+    const joined = local === undefined ? remote : joinWrites(local, remote);
+    if (joined === local) return { value: local };
+    // Check this first so that a forged timestamp cannot advance the clock.
+    if (isAhead(remote, nowMs)) return { refused: "ahead" };
+    if (remote.value === undefined) {
+      const isObsolete = local === undefined && this.#collector.isObsolete(clockOf(remote));
       return { value: isObsolete ? undefined : joined };
     }
-    // A resurrected value becomes a tombstone with the same stamp and clock.
-    return { value: this.#isResurrected(theirs) ? { ...theirs, value: undefined } : joined };
+    // A resurrected value becomes a tombstone with the same timestamp and clock.
+    return { value: this.#isResurrected(remote) ? { ...remote, value: undefined } : joined };
   }
 
-  protected override afterJoin(key: string, theirs: KvWrite): void {
-    for (const [node, number] of theirs.others) this.versions.mention(node, number);
-    this.versions.mention(theirs.node, theirs.number);
-    this.versions.note(theirs.node, theirs.number);
+  protected override afterJoin(key: string, remote: KvWrite): void {
+    for (const [node, number] of remote.others) this.versions.markReferenced(node, number);
+    this.versions.markReferenced(remote.node, remote.number);
+    this.versions.markSeen(remote.node, remote.number);
     const winner = this.valueAt(key);
     if (winner === undefined) return;
-    this.#noteWrites(key, theirs, winner);
-    if (winner.value === undefined && theirs.value !== undefined && this.#isResurrected(theirs)) {
-      this.#collector.keep(key);
+    this.#trackConcurrent(key, remote, winner);
+    if (winner.value === undefined && remote.value !== undefined && this.#isResurrected(remote)) {
+      this.#collector.retain(key);
     }
   }
 
-  protected override put(anyKey: string, write: KvWrite): void {
-    const key = anyKey.toWellFormed();
+  protected override put(rawKey: string, write: KvWrite): void {
+    const key = rawKey.toWellFormed();
     const { node, number, value } = write;
     this.#clock.observe(write);
     const before = this.valueAt(key);
     if (before !== undefined) {
-      this.versions.release(before.node, before.number, key);
-      this.#noteWrites(key, before, write);
+      this.versions.remove(before.node, before.number, key);
+      this.#trackConcurrent(key, before, write);
     }
     if (value === undefined) this.#tombstones.add(key);
     else {
@@ -290,14 +320,14 @@ export class KvMap extends EntryMap<KvWrite> {
       this.#collector.release(key);
     }
     super.put(key, write);
-    this.versions.hold(node, number, key);
-    const isThere = value !== undefined;
-    if (isThere !== (before?.value !== undefined)) this.turned(key, isThere);
+    this.versions.add(node, number, key);
+    const isPresent = value !== undefined;
+    if (isPresent !== (before?.value !== undefined)) this.onPresenceChange(key, isPresent);
   }
 
   protected override drop(key: string): void {
     const { node, number } = this.valueAt(key)!;
-    this.versions.release(node, number, key);
+    this.versions.remove(node, number, key);
     this.#tombstones.delete(key);
     this.#concurrent.delete(key);
     this.#collector.release(key);
@@ -305,15 +335,15 @@ export class KvMap extends EntryMap<KvWrite> {
   }
 
   protected override writeValue(writer: ByteWriter, write: KvWrite): void {
-    writeWrite(writer, write);
+    writeKvWrite(writer, write);
   }
 
   protected override readValue(reader: ByteReader): KvWrite {
-    return readWrite(reader);
+    return readKvWrite(reader);
   }
 
-  #write(anyKey: string, value: KvValue | undefined, nowMs: number): Stamp {
-    const key = anyKey.toWellFormed();
+  #write(rawKey: string, value: KvValue | undefined, nowMs: number): HlcTimestamp {
+    const key = rawKey.toWellFormed();
     const number = this.versions.nextOwn();
     const stamp = this.#clock.next(nowMs);
     const { era, wallMs, counter, node } = stamp;
@@ -322,55 +352,57 @@ export class KvMap extends EntryMap<KvWrite> {
     return stamp;
   }
 
-  /** The last writes to `key` by others, as far as they are known here. */
+  /** Returns the latest known writes to `key` by other nodes. */
   #othersAt(key: string): VectorClock {
     const known = this.#concurrent.get(key);
     const write = this.valueAt(key);
     const isOwn = write === undefined || write.node === this.node;
     if (known === undefined && isOwn && !write?.others.size) return NO_CLOCK;
-    return this.#lasting(partsOf(known ?? clockOf(write!), this.node).others);
+    return this.#pruneClock(splitClock(known ?? clockOf(write!), this.node).others);
   }
 
-  /** A copy of `clock` without the lives that have ended and whose writes all replicas have seen. */
-  #lasting(clock: VectorClock): VectorClock {
-    const lasting = new Map(clock);
-    forgetEnded(lasting, this.#collector.collected);
-    return lasting;
+  /** Returns a copy of `clock` without ended generations whose writes all replicas have seen. */
+  #pruneClock(clock: VectorClock): VectorClock {
+    const pruned = new Map(clock);
+    pruneEnded(pruned, this.#collector.collected);
+    return pruned;
   }
 
-  /** Notes that `write`, and all that its writer knew of, is known here, while `winner` is held. */
-  #noteWrites(key: string, write: KvWrite, winner: KvWrite): void {
+  /** Records whether `write` or its causal history is concurrent with `winner`. */
+  #trackConcurrent(key: string, write: KvWrite, winner: KvWrite): void {
     const known = this.#concurrent.get(key);
-    if (known === undefined && isFollowed(write, winner)) return;
+    if (known === undefined && isCoveredBy(write, winner)) return;
     const clock = clockOf(winner);
-    const all = this.#lasting(mergeClocks(known ?? clock, mergeClocks(clockOf(write), clock)));
+    const all = this.#pruneClock(mergeClocks(known ?? clock, mergeClocks(clockOf(write), clock)));
     if (exceedsVersions(all, clock)) this.#concurrent.set(key, all);
     else this.#concurrent.delete(key);
   }
 
-  #mergeContext(theirs: Uint8Array, held: HeldHere, nowMs: number): boolean {
-    const context = decodeCausalContext(theirs);
+  #mergeContext(remote: Uint8Array, coverage: LocalCoverage, nowMs: number): boolean {
+    const context = decodeCausalContext(remote);
     if (context === undefined) return false;
     const { stamp, seen, collected } = context;
     if (isAhead(stamp, nowMs)) return true;
-    // Later writes must win over all that counts as seen from now on, and over removed tombstones.
+    // Future writes must supersede both the versions adopted below and any collected tombstones.
     this.#clock.observe(stamp);
-    if (stamp.node !== this.node) this.#noteSeen(stamp.node, seen);
-    if (held === "unknown") return true;
+    if (stamp.node !== this.node) this.#recordSeen(stamp.node, seen);
+    if (coverage === "unknown") return true;
     this.versions.adopt(seen);
     if (exceedsVersions(collected, this.versions.seen())) return true;
-    this.#dropAll(this.#collector.merge(context, held === "more" ? this.#listTombstones() : []));
+    this.#dropAll(
+      this.#collector.merge(context, coverage === "more" ? this.#listTombstones() : []),
+    );
     return true;
   }
 
-  #noteSeen(node: string, seen: VersionVector): void {
-    this.versions.mention(node, versionOf(seen, node));
+  #recordSeen(node: string, seen: VersionVector): void {
+    this.versions.markReferenced(node, versionOf(seen, node));
     const before = this.#seenBy.get(node) ?? new Map();
     this.#seenBy.delete(node);
     this.#seenBy.set(node, mergeVersions(before, seen));
-    forgetEnded(this.#seenBy, this.versions.seen());
-    const [silent] = this.#seenBy.keys();
-    if (this.#seenBy.size > NODES_MAX) this.#seenBy.delete(silent!);
+    pruneEnded(this.#seenBy, this.versions.seen());
+    const [oldest] = this.#seenBy.keys();
+    if (this.#seenBy.size > NODES_MAX) this.#seenBy.delete(oldest!);
   }
 
   #listTombstones(): Tombstone[] {

@@ -1,5 +1,5 @@
 /**
- * One write to a key of kv_map, and which of two writes wins.
+ * Encoding and conflict resolution of KvMap writes.
  *
  * ```text
  * write   stamp, vector clock, 0 for a deletion, or 1 and the value as bytes, or 2 and the value as text
@@ -8,23 +8,26 @@
  * @module
  */
 import { type ByteReader, type ByteWriter, compareBytes } from "./bytes.ts";
-import { compareStamps, readStamp, type Stamp, writeStamp } from "./hybrid_logical_clock.ts";
+import { compareStamps, readStamp, type HlcTimestamp, writeStamp } from "./hybrid_logical_clock.ts";
 import { mergeClocks, readClock, type VectorClock, writeClock } from "./vector_clock.ts";
 import { exceedsVersions } from "./version_vector.ts";
 
-/** Texts are kept as they are: short ones need a fifth of the memory of an array with their bytes. */
+/**
+ * A value in a `KvMap`. Strings are stored unencoded, because a short string uses a fifth of the
+ * memory of a Uint8Array.
+ */
 export type KvValue = Uint8Array | string;
 
 /**
- * A write and its stamp, in one object because there are many. Its vector clock is kept in two parts: most keys have
- * one writer, and need no map for it.
+ * A write and its timestamp, flattened into one object to save memory. The vector clock is split
+ * into `number` and `others`, so the common single-writer key needs no Map.
  */
-export interface KvWrite extends Stamp {
-  /** Its number among all writes of its node, to whichever key. */
+export interface KvWrite extends HlcTimestamp {
+  /** Sequence number among all of the node's writes, across keys. */
   readonly number: number;
-  /** The last write to this key that the writer knew of, for each other node. */
+  /** For each other node, the latest write to this key that the writer had seen. */
   readonly others: VectorClock;
-  /** `undefined`: the key was deleted. */
+  /** The value, or `undefined` for a deletion. */
   readonly value: KvValue | undefined;
 }
 
@@ -34,13 +37,13 @@ const TEXT = 2;
 
 export const NO_CLOCK: VectorClock = new Map();
 
-/** All writes to the key that the writer knew of, and the write itself. */
+/** Returns the full vector clock of a write, including the write itself. */
 export function clockOf({ node, number, others }: KvWrite): VectorClock {
   return new Map(others).set(node, number);
 }
 
-/** A clock in the two parts that a write of `node` has. */
-export function partsOf(clock: VectorClock, node: string): Pick<KvWrite, "number" | "others"> {
+/** Splits `clock` into the component of `node` and the remaining components. */
+export function splitClock(clock: VectorClock, node: string): Pick<KvWrite, "number" | "others"> {
   const number = clock.get(node) ?? 0;
   if (number > 0 && clock.size === 1) return { number, others: NO_CLOCK };
   const others = new Map(clock);
@@ -48,47 +51,49 @@ export function partsOf(clock: VectorClock, node: string): Pick<KvWrite, "number
   return { number, others };
 }
 
-/** Whether the writer of `later` knew of `earlier` and of all that its writer knew of. */
-export function isFollowed(earlier: KvWrite, later: KvWrite): boolean {
+/** Returns whether the clock of `later` dominates or equals the clock of `earlier`. */
+export function isCoveredBy(earlier: KvWrite, later: KvWrite): boolean {
   if (earlier.others.size === 0 && earlier.node === later.node)
     return earlier.number <= later.number;
   return !exceedsVersions(clockOf(earlier), clockOf(later));
 }
 
 /**
- * The least write above both; `mine` itself when that is it.
+ * Returns the least upper bound of two writes, or the `local` object itself if `remote` adds
+ * nothing.
  *
- * The later stamp wins. Stamps are equal for a resurrected write and its tombstone (kv_map.ts), or when a
- * node is broken: then a deletion wins, then a text, then the greater value; if these are equal, too, the
- * clocks are merged. The lexicographic product of a chain and a lattice is a lattice.
+ * The later timestamp wins. Timestamps tie only for a resurrected write and its tombstone
+ * (kv_map.ts), or if a node is faulty. On a tie, deletions beat strings, strings beat bytes, and
+ * then the greater value wins. If the values are also equal, the clocks are merged. This is a valid
+ * join because the lexicographic product of a chain and a lattice is a lattice.
  */
-export function joinWrites(mine: KvWrite, theirs: KvWrite): KvWrite {
-  const order = compareWrites(mine, theirs);
-  if (order !== 0) return order < 0 ? theirs : mine;
-  if (isFollowed(theirs, mine)) return mine;
-  const number = Math.max(mine.number, theirs.number);
-  return { ...mine, number, others: mergeClocks(mine.others, theirs.others) };
+export function joinWrites(local: KvWrite, remote: KvWrite): KvWrite {
+  const order = compareWrites(local, remote);
+  if (order !== 0) return order < 0 ? remote : local;
+  if (isCoveredBy(remote, local)) return local;
+  const number = Math.max(local.number, remote.number);
+  return { ...local, number, others: mergeClocks(local.others, remote.others) };
 }
 
 function compareWrites(a: KvWrite, b: KvWrite): number {
   const order = compareStamps(a, b);
   if (order !== 0) return order;
-  const kinds = kindOf(a.value) - kindOf(b.value);
+  const kinds = typeRank(a.value) - typeRank(b.value);
   if (kinds !== 0 || a.value === undefined || b.value === undefined) return kinds;
   if (typeof a.value === "string") return a.value < b.value ? -1 : Number(a.value > b.value);
   return compareBytes(a.value, b.value as Uint8Array);
 }
 
-/** Greater for those that win. */
-function kindOf(value: KvValue | undefined): number {
+/** Returns the tie-breaking rank of a value's type. The higher rank wins. */
+function typeRank(value: KvValue | undefined): number {
   if (value === undefined) return 2;
   return typeof value === "string" ? 1 : 0;
 }
 
-export function writeWrite(writer: ByteWriter, write: KvWrite): void {
+export function writeKvWrite(writer: ByteWriter, write: KvWrite): void {
   const { node, number, others, value } = write;
   writeStamp(writer, write);
-  // As `writeClock` has it.
+  // Fast path that produces the same bytes as `writeClock`.
   if (others.size === 0) writer.number(1).text(node).number(number);
   else writeClock(writer, clockOf(write));
   if (value === undefined) writer.number(DELETED);
@@ -96,12 +101,15 @@ export function writeWrite(writer: ByteWriter, write: KvWrite): void {
   else writer.number(BYTES).bytes(value);
 }
 
-/** Reads what {@linkcode writeWrite} wrote; a clock that does not count the write makes `reader` fail. */
-export function readWrite(reader: ByteReader): KvWrite {
+/**
+ * Decodes the output of {@linkcode writeKvWrite}. Fails `reader` if the clock has no component for
+ * the writer.
+ */
+export function readKvWrite(reader: ByteReader): KvWrite {
   const stamp = readStamp(reader);
   const clock = readClock(reader);
   const kind = reader.number();
-  const parts = partsOf(clock, stamp.node);
+  const parts = splitClock(clock, stamp.node);
   if (stamp.node === "" || parts.number === 0 || kind > TEXT) reader.fail();
   // Copy so that the state does not share memory with the message; `Buffer.slice` returns a view.
   const value =

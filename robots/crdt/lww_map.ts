@@ -1,6 +1,5 @@
 /**
- * A map in which the last write to each key wins. A deletion is a write, too, and stays as a tombstone
- * for ever, so the map never shrinks. kv_map removes tombstones.
+ * Last-writer-wins map with permanent tombstones.
  *
  * ```text
  * entry   key, stamp, 0 for a deletion or 1 and the value as bytes
@@ -9,13 +8,16 @@
  * @module
  */
 import type { ByteReader, ByteWriter } from "./bytes.ts";
-import { readStamp, type Stamp, writeStamp } from "./hybrid_logical_clock.ts";
+import { readStamp, type HlcTimestamp, writeStamp } from "./hybrid_logical_clock.ts";
 import { type Stamped, StampedMap } from "./stamped_map.ts";
 
 const DELETED = 0;
 const PRESENT = 1;
 
 /**
+ * A last-writer-wins map from strings to bytes. Deletions leave permanent tombstones, so the state
+ * never shrinks. Use `KvMap` if you need tombstone garbage collection.
+ *
  * @example
  * ```ts
  * import { LwwMap } from "./lww_map.ts";
@@ -27,32 +29,49 @@ const PRESENT = 1;
  * ```
  */
 export class LwwMap extends StampedMap {
-  /** Keeps a copy of `value`. */
-  set(key: string, value: Uint8Array, nowMs: number): Stamp {
+  /**
+   * Sets `key` to a copy of `value` and returns the write's timestamp.
+   *
+   * @param nowMs Local time in Unix milliseconds.
+   * @throws InvalidValueError if `nowMs` is not finite.
+   */
+  set(key: string, value: Uint8Array, nowMs: number): HlcTimestamp {
     return this.write(key, value, nowMs);
   }
 
-  /** Deletes `key`, and wins over earlier writes that arrive later, even if the key is absent now. */
-  delete(key: string, nowMs: number): Stamp {
+  /**
+   * Deletes `key` and returns the deletion's timestamp. Writes a tombstone even if the key is
+   * absent, so that older writes that arrive later still lose.
+   *
+   * @param nowMs Local time in Unix milliseconds.
+   * @throws InvalidValueError if `nowMs` is not finite.
+   */
+  delete(key: string, nowMs: number): HlcTimestamp {
     return this.write(key, undefined, nowMs);
   }
 
-  /** The value at `key`, which the caller must not change. */
+  /**
+   * Returns the value at `key`, or `undefined` if there is none. Do not modify the returned bytes.
+   */
   get(key: string): Uint8Array | undefined {
     return this.valueAt(key)?.bytes;
   }
 
+  /** Returns whether `key` has a value. */
   has(key: string): boolean {
     return this.get(key) !== undefined;
   }
 
-  /** The keys that have a value, ascending by UTF-16 code units; {@linkcode keys} has tombstones, too. */
+  /**
+   * Returns the keys that have a value, sorted by UTF-16 code units. Unlike {@linkcode keys}, this
+   * excludes tombstones.
+   */
   liveKeys(): string[] {
     return [...this.keys()].filter((key) => this.has(key));
   }
 
-  /** The stamp of the last write to `key`, or of its deletion. */
-  stamp(key: string): Stamp | undefined {
+  /** Returns the timestamp of the last write or deletion of `key`, if any. */
+  stamp(key: string): HlcTimestamp | undefined {
     return this.valueAt(key)?.stamp;
   }
 

@@ -1,5 +1,5 @@
 /**
- * A single value: the last write wins.
+ * Last-writer-wins register.
  *
  * ```text
  * entry   key "", stamp, value as bytes
@@ -8,12 +8,15 @@
  * @module
  */
 import type { ByteReader, ByteWriter } from "./bytes.ts";
-import { readStamp, type Stamp, writeStamp } from "./hybrid_logical_clock.ts";
+import { readStamp, type HlcTimestamp, writeStamp } from "./hybrid_logical_clock.ts";
 import { type Stamped, StampedMap } from "./stamped_map.ts";
 
 const KEY = "";
 
 /**
+ * A single value for which the last write wins (Shapiro, Preguiça, Baquero and Zawirski 2011,
+ * specification 8).
+ *
  * @example
  * ```ts
  * import { joinState, encodeState } from "./entries.ts";
@@ -28,17 +31,23 @@ const KEY = "";
  * ```
  */
 export class LwwRegister extends StampedMap {
-  /** Keeps a copy of `value`. */
-  set(value: Uint8Array, nowMs: number): Stamp {
+  /**
+   * Stores a copy of `value` and returns the write's timestamp.
+   *
+   * @param nowMs Local time in Unix milliseconds.
+   * @throws InvalidValueError if `nowMs` is not finite.
+   */
+  set(value: Uint8Array, nowMs: number): HlcTimestamp {
     return this.write(KEY, value, nowMs);
   }
 
-  /** The value, which the caller must not change; `undefined` before the first write. */
+  /** Returns the value, or `undefined` before the first write. Do not modify the returned bytes. */
   get(): Uint8Array | undefined {
     return this.valueAt(KEY)?.bytes;
   }
 
-  get stamp(): Stamp | undefined {
+  /** Timestamp of the current value, or `undefined` before the first write. */
+  get stamp(): HlcTimestamp | undefined {
     return this.valueAt(KEY)?.stamp;
   }
 

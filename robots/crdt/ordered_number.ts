@@ -1,19 +1,19 @@
 /**
- * Whole numbers as texts that sort as the numbers do, for keys: a letter for how many digits there
- * are, then the digits. `a7` comes before `b10`, and that before `c100`.
+ * Order-preserving string encoding of integers, for use in keys. A letter gives the digit count and
+ * is followed by the digits, so `a7` < `b10` < `c100`.
  *
  * @module
  */
 
 const BEFORE_A = 96;
 
-/** @param value From 0 to 2^53 - 1. */
+/** Encodes an integer from 0 to 2^53 - 1. */
 export function orderedNumber(value: number): string {
   const digits = String(value);
   return String.fromCharCode(BEFORE_A + digits.length) + digits;
 }
 
-/** Returns `undefined` for any text that {@linkcode orderedNumber} does not write. */
+/** Parses the output of {@linkcode orderedNumber}. Returns `undefined` for any other string. */
 export function parseOrderedNumber(text: string): number | undefined {
   const value = Number(text.slice(1));
   return Number.isSafeInteger(value) && value >= 0 && orderedNumber(value) === text
@@ -21,13 +21,14 @@ export function parseOrderedNumber(text: string): number | undefined {
     : undefined;
 }
 
-/** Keys of one name sort by their numbers. */
+/** Builds a key that sorts by `number` among keys with the same `name`. */
 export function numberedKey(name: string, number: number): string {
   return `${name}/${orderedNumber(number)}`;
 }
 
 /**
- * The inverse of {@linkcode numberedKey}; `undefined` for any other text. The name may have a "/".
+ * Parses the output of {@linkcode numberedKey}. Returns `undefined` for any other string. The name
+ * may contain "/".
  */
 export function parseNumberedKey(key: string): { name: string; number: number } | undefined {
   const slash = key.lastIndexOf("/");

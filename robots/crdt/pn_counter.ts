@@ -1,31 +1,38 @@
 /**
- * A counter that grows and shrinks: each node keeps how much it has added and how much it has taken
- * away, both of which only grow (Shapiro, Preguiça, Baquero and Zawirski 2011, specification 7).
+ * Positive-negative counter. Each node keeps grow-only totals of its increments and decrements.
  *
  * ```text
- * entry   node, added as a number, taken away as a number; not both 0
+ * entry   node, added as a number, subtracted as a number; not both 0
  * ```
  *
  * @module
  */
+import { InvalidValueError } from "../errors.ts";
 import type { ByteReader, ByteWriter } from "./bytes.ts";
 import { CountVersions } from "./count_versions.ts";
 import type { Versions } from "./entries.ts";
-import { EntryMap, type Joined } from "./entry_map.ts";
-
-/** Of one node, in one direction: both together are a version, and that is at most 2^53 - 1. */
-export const COUNT_MAX = 2 ** 52 - 1;
-
-export interface SignedCounts {
-  readonly added: number;
-  readonly takenAway: number;
-}
-
-const NOTHING: SignedCounts = { added: 0, takenAway: 0 };
+import { EntryMap, type JoinResult } from "./entry_map.ts";
 
 /**
- * A node that returns must recover its entry before it counts. Otherwise it repeats old numbers, and
- * these counts are lost.
+ * Maximum total per node and direction. The two totals add up to a version, which must be a safe
+ * integer.
+ */
+export const COUNT_MAX = 2 ** 52 - 1;
+
+/** One node's total increments and decrements, both non-negative. */
+export interface SignedCounts {
+  readonly added: number;
+  readonly subtracted: number;
+}
+
+const ZERO: SignedCounts = { added: 0, subtracted: 0 };
+
+/**
+ * A counter that supports increments and decrements (Shapiro, Preguiça, Baquero and Zawirski 2011,
+ * specification 7).
+ *
+ * After a restart, a node must restore its entry before updating. Otherwise updates are lost until
+ * it passes its previous totals.
  *
  * @example
  * ```ts
@@ -40,102 +47,109 @@ const NOTHING: SignedCounts = { added: 0, takenAway: 0 };
  * ```
  */
 export class PnCounter extends EntryMap<SignedCounts> {
+  /** Name of this replica. */
   readonly node: string;
-  /** Everything that the node has counted, up and down: it grows with every change. */
+  /**
+   * Version index. A node's version is the sum of its increments and decrements, which grows with
+   * every update.
+   */
   readonly versions: Versions = new CountVersions(
     () => new Map([...this.values()].map(([node, counts]) => [node, versionOfCounts(counts)])),
   );
 
-  /** @param node The name of this replica, which no other replica uses. */
+  /**
+   * Creates a counter with value 0.
+   *
+   * @param node Unique name of this replica.
+   * @throws InvalidValueError if `node` is empty.
+   */
   constructor(node: string) {
     super();
     this.node = node.toWellFormed();
-    if (node === "") throw new RangeError("cannot make a counter because its node has no name");
+    if (node === "") throw new InvalidValueError("node name must not be empty");
   }
 
   /**
-   * Adds `by`, or takes it away when it is negative. By 0 it changes nothing.
+   * Adds `by`, which may be negative. Adding 0 is a no-op.
    *
-   * @throws RangeError when `by` is not whole, or this node has counted more than {@linkcode COUNT_MAX}
-   * in this direction, or all nodes together more than 2^53 - 1.
+   * @throws InvalidValueError if `by` is not a safe integer, or if the total in that direction
+   *   would exceed 2^52 - 1 for this node or 2^53 - 1 for all nodes.
    */
   add(by: number): void {
     if (!Number.isSafeInteger(by)) {
-      throw new RangeError(
-        `cannot add to a counter because the step must be a whole number within 2^53 - 1 of 0: got ${by}`,
-      );
+      throw new InvalidValueError(`counter delta must be a safe integer, got ${by}`);
     }
     if (by === 0) return;
-    const mine = this.countsOf(this.node);
+    const local = this.countsOf(this.node);
     const all = this.#sums();
-    const [own, total] = by > 0 ? [mine.added, all.added] : [mine.takenAway, all.takenAway];
-    const room = Math.min(COUNT_MAX - own, Number.MAX_SAFE_INTEGER - total);
-    if (Math.abs(by) > room) {
-      throw new RangeError(
-        `cannot add to a counter because there must be room in its direction, of which ${room} is left: got ${by}`,
+    const [own, total] = by > 0 ? [local.added, all.added] : [local.subtracted, all.subtracted];
+    const capacity = Math.min(COUNT_MAX - own, Number.MAX_SAFE_INTEGER - total);
+    if (Math.abs(by) > capacity) {
+      throw new InvalidValueError(
+        `cannot add ${by} to counter: remaining capacity in that direction is ${capacity}`,
       );
     }
     this.put(this.node, {
-      added: mine.added + Math.max(by, 0),
-      takenAway: mine.takenAway + Math.max(-by, 0),
+      added: local.added + Math.max(by, 0),
+      subtracted: local.subtracted + Math.max(-by, 0),
     });
   }
 
   /**
-   * The sum over all nodes. Nodes that had received little from each other can exceed 2^53 - 1
-   * together. Then the value is not exact, though the same in every replica, and the entries stay
-   * exact.
+   * Sum over all nodes. If concurrent updates exceed 2^53 - 1 in one direction, the value is
+   * inexact but identical on every replica, and the per-node totals stay exact.
    */
   get value(): number {
-    const { added, takenAway } = this.#sums();
-    return added - takenAway;
+    const { added, subtracted } = this.#sums();
+    return added - subtracted;
   }
 
+  /** Returns the totals contributed by `node`, or zeros for an unknown node. */
   countsOf(node: string): SignedCounts {
-    return this.valueAt(node) ?? NOTHING;
+    return this.valueAt(node) ?? ZERO;
   }
 
   #sums(): SignedCounts {
     let added = 0;
-    let takenAway = 0;
+    let subtracted = 0;
     for (const [, counts] of this.values()) {
       added += counts.added;
-      takenAway += counts.takenAway;
+      subtracted += counts.subtracted;
     }
     return {
       added: Math.min(added, Number.MAX_SAFE_INTEGER),
-      takenAway: Math.min(takenAway, Number.MAX_SAFE_INTEGER),
+      subtracted: Math.min(subtracted, Number.MAX_SAFE_INTEGER),
     };
   }
 
   protected override joinValues(
-    mine: SignedCounts | undefined,
-    theirs: SignedCounts,
-  ): Joined<SignedCounts> {
-    if (mine === undefined) return { value: theirs };
-    const added = Math.max(mine.added, theirs.added);
-    const takenAway = Math.max(mine.takenAway, theirs.takenAway);
-    const known = added === mine.added && takenAway === mine.takenAway;
-    return { value: known ? mine : { added, takenAway } };
+    local: SignedCounts | undefined,
+    remote: SignedCounts,
+  ): JoinResult<SignedCounts> {
+    if (local === undefined) return { value: remote };
+    const added = Math.max(local.added, remote.added);
+    const subtracted = Math.max(local.subtracted, remote.subtracted);
+    const known = added === local.added && subtracted === local.subtracted;
+    return { value: known ? local : { added, subtracted } };
   }
 
-  protected override writeValue(writer: ByteWriter, { added, takenAway }: SignedCounts): void {
-    writer.number(added).number(takenAway);
+  protected override writeValue(writer: ByteWriter, { added, subtracted }: SignedCounts): void {
+    writer.number(added).number(subtracted);
   }
 
   protected override readValue(reader: ByteReader, node: string): SignedCounts {
-    const counts = { added: reader.number(), takenAway: reader.number() };
-    if (counts.added > COUNT_MAX || counts.takenAway > COUNT_MAX) reader.fail();
+    const counts = { added: reader.number(), subtracted: reader.number() };
+    if (counts.added > COUNT_MAX || counts.subtracted > COUNT_MAX) reader.fail();
     if (versionOfCounts(counts) === 0 || node === "") reader.fail();
     return counts;
   }
 }
 
 /**
- * Because only the node itself writes its entry, it passes through at most one of several states
- * with the same sum, such as (1, 0) and (0, 1). So the sum identifies and orders the states of one
- * node.
+ * Returns the version of a node's entry. Each entry has a single writer, so it never passes through
+ * two states with the same sum, such as (1, 0) and (0, 1). The sum therefore identifies and orders
+ * its states.
  */
-function versionOfCounts({ added, takenAway }: SignedCounts): number {
-  return added + takenAway;
+function versionOfCounts({ added, subtracted }: SignedCounts): number {
+  return added + subtracted;
 }

@@ -1,11 +1,12 @@
 /**
- * Stable cuts: version vectors up to which all replicas have seen all writes, so that tombstones in them
- * can be removed (causal stability: Baquero, Almeida and Shoker 2017, "Pure Operation-Based Replicated
- * Data Types").
+ * Stable cuts: version vectors up to which every replica has seen every write, so that the
+ * tombstones they cover can be removed (causal stability: Baquero, Almeida and Shoker 2017, "Pure
+ * Operation-Based Replicated Data Types").
  *
- * A cut takes two looks. The first finds what all replicas have seen, and what each had written by then:
- * such a write may lose to one in the cut and still be on its way. The second look, perhaps much later,
- * finds that all replicas have seen these writes, too. ALGORITHM.md has an example.
+ * Establishing a cut takes two snapshots. The first records what all replicas have seen and what
+ * each has written so far; such a write may lose to one in the cut but still be in flight. The
+ * second, possibly much later, confirms that all replicas have seen those writes too. See
+ * ALGORITHM.md for an example.
  *
  * @module
  */
@@ -17,60 +18,64 @@ import {
   versionOf,
 } from "./version_vector.ts";
 
-/** What each living replica has seen, as last reported, by node. */
+/** Last reported version vector of each live replica, by node name. */
 export type SeenBy = ReadonlyMap<string, VersionVector>;
 
 export interface StableCut {
-  /** Writes that lose to one in the cut and are still on their way are duplicates. */
+  /** The stable versions. Any in-flight write that loses to a write in the cut is a duplicate. */
   readonly cut: VersionVector;
-  /** What all replicas have seen by now: at least {@linkcode cut}. */
+  /** Versions that all replicas have now seen. Always includes {@linkcode cut}. */
   readonly covered: VersionVector;
 }
 
-/** What all replicas have seen; nothing when there are none. */
+/**
+ * Returns the versions that all replicas have seen, or an empty vector if there are no replicas.
+ */
 export function seenByAll(seenBy: SeenBy): VersionVector {
-  let least: VersionVector | undefined;
+  let minimum: VersionVector | undefined;
   for (const seen of seenBy.values()) {
-    least = least === undefined ? seen : meetVersions(least, seen);
+    minimum = minimum === undefined ? seen : meetVersions(minimum, seen);
   }
-  return least ?? new Map();
+  return minimum ?? new Map();
 }
 
-interface Look {
+interface Snapshot {
   readonly nodes: readonly string[];
   readonly cut: VersionVector;
-  /** What each node had written when it had seen the cut. */
+  /** Each node's latest own version at the time it reported seeing the cut. */
   readonly written: VersionVector;
 }
 
 /** Finds successive stable cuts. */
 export class StableCuts {
-  #first: Look | undefined;
+  #first: Snapshot | undefined;
 
-  /** Takes the next look and returns the next stable cut, if it shows one. */
+  /** Takes a snapshot of `seenBy` and returns the stable cut that it confirms, if any. */
   next(seenBy: SeenBy): StableCut | undefined {
-    const look = lookAt(seenBy);
+    const snapshot = takeSnapshot(seenBy);
     const before = this.#first;
-    // One look is enough when all have seen everything. After a node joined or died the first look is
-    // repeated, because it lacks what the new one had written, or waits for writes that were lost.
-    const isFirst = isQuiet(look, look) || before === undefined || !areSame(before, look);
-    const first = (this.#first = isFirst ? look : before);
-    if (!isQuiet(first, look)) return undefined;
-    this.#first = look;
-    return { cut: first.cut, covered: mergeVersions(first.cut, look.cut) };
+    // One snapshot suffices if all replicas have seen every write. Start over after a membership
+    // change: the old snapshot lacks a new node's writes, or waits for writes lost with a dead
+    // node.
+    const isFirst =
+      isConfirmed(snapshot, snapshot) || before === undefined || !haveSameNodes(before, snapshot);
+    const first = (this.#first = isFirst ? snapshot : before);
+    if (!isConfirmed(first, snapshot)) return undefined;
+    this.#first = snapshot;
+    return { cut: first.cut, covered: mergeVersions(first.cut, snapshot.cut) };
   }
 }
 
-/** Whether at `second` all replicas had seen everything written before `first`. */
-function isQuiet(first: Look, second: Look): boolean {
+/** Returns whether, as of `second`, all replicas have seen every write made before `first`. */
+function isConfirmed(first: Snapshot, second: Snapshot): boolean {
   return !exceedsVersions(first.written, second.cut);
 }
 
-function areSame(a: Look, b: Look): boolean {
+function haveSameNodes(a: Snapshot, b: Snapshot): boolean {
   return a.nodes.length === b.nodes.length && a.nodes.every((name, at) => name === b.nodes[at]);
 }
 
-function lookAt(seenBy: SeenBy): Look {
+function takeSnapshot(seenBy: SeenBy): Snapshot {
   const written = new Map<string, number>();
   for (const [node, seen] of seenBy) written.set(node, versionOf(seen, node));
   return { nodes: [...seenBy.keys()].sort(), cut: seenByAll(seenBy), written };

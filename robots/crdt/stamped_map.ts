@@ -1,16 +1,21 @@
 /**
- * The base of lww_register and lww_map: bytes by key, and the last write wins. The join of two writes is
- * the later one; stamps are totally ordered, so replicas agree without coordination (Shapiro, Preguiça,
- * Baquero and Zawirski 2011, specifications 8 and 9).
+ * Base class of LwwRegister and LwwMap. The join of two writes is the later write. Timestamps are
+ * totally ordered, so replicas agree without coordination (Shapiro, Preguiça, Baquero and Zawirski
+ * 2011, specifications 8 and 9).
  *
  * @module
  */
 import { compareBytes } from "./bytes.ts";
-import { EntryMap, type Joined } from "./entry_map.ts";
-import { compareStamps, HybridLogicalClock, isAhead, type Stamp } from "./hybrid_logical_clock.ts";
+import { EntryMap, type JoinResult } from "./entry_map.ts";
+import {
+  compareStamps,
+  HybridLogicalClock,
+  isAhead,
+  type HlcTimestamp,
+} from "./hybrid_logical_clock.ts";
 
 export interface Stamped {
-  readonly stamp: Stamp;
+  readonly stamp: HlcTimestamp;
   /** `undefined` for a deletion. */
   readonly bytes: Uint8Array | undefined;
 }
@@ -18,14 +23,18 @@ export interface Stamped {
 export abstract class StampedMap extends EntryMap<Stamped> {
   readonly #clock: HybridLogicalClock;
 
-  /** @param node The name of this replica, which no other replica uses: stamps depend on it. */
+  /**
+   * Creates an empty replica.
+   *
+   * @param node Unique name of this replica, used to break timestamp ties.
+   */
   constructor(node: string) {
     super();
     this.#clock = new HybridLogicalClock(node);
   }
 
-  /** Writes with a stamp later than that of every write held here. */
-  protected write(key: string, bytes: Uint8Array | undefined, nowMs: number): Stamp {
+  /** Writes with a timestamp later than that of any stored write. */
+  protected write(key: string, bytes: Uint8Array | undefined, nowMs: number): HlcTimestamp {
     const stamp = this.#clock.next(nowMs);
     this.put(key, { stamp, bytes });
     return stamp;
@@ -37,18 +46,18 @@ export abstract class StampedMap extends EntryMap<Stamped> {
   }
 
   protected override joinValues(
-    mine: Stamped | undefined,
-    theirs: Stamped,
+    local: Stamped | undefined,
+    remote: Stamped,
     nowMs: number,
-  ): Joined<Stamped> {
-    if (mine !== undefined && compareWrites(theirs, mine) <= 0) return { value: mine };
-    return isAhead(theirs.stamp, nowMs) ? { refused: "ahead" } : { value: theirs };
+  ): JoinResult<Stamped> {
+    if (local !== undefined && compareWrites(remote, local) <= 0) return { value: local };
+    return isAhead(remote.stamp, nowMs) ? { refused: "ahead" } : { value: remote };
   }
 }
 
 /**
- * By stamp. Two writes share one only when a node is broken; the join must still be one: a deletion
- * wins, then the greater bytes.
+ * Compares writes by timestamp. Ties occur only with a faulty node but must resolve
+ * deterministically: a deletion wins, then the greater value.
  */
 function compareWrites(a: Stamped, b: Stamped): number {
   const order = compareStamps(a.stamp, b.stamp);

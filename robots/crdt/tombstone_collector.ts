@@ -1,8 +1,7 @@
 /**
- * Decides when a tombstone of kv_map can be removed, and recognizes deleted values that arrive later.
- * ALGORITHM.md explains the method and why it is safe ("Removing tombstones").
+ * Tombstone garbage collection for KvMap. See ALGORITHM.md for the method and its safety argument.
  *
- * It keeps version vectors and a few counters; the tombstones themselves stay in the map.
+ * The collector stores only version vectors and a few counters. The tombstones stay in the map.
  *
  * @module
  */
@@ -10,31 +9,33 @@ import { type SeenBy, StableCuts } from "./stable_cut.ts";
 import type { VectorClock } from "./vector_clock.ts";
 import { exceedsVersions, mergeVersions, type VersionVector, versionOf } from "./version_vector.ts";
 
-/** A deleted key, as far as the collector needs to know it. */
+/** The collector's view of a deleted key. */
 export interface Tombstone {
   readonly key: string;
-  /** The writes to the key that the deletion knew of, and the deletion itself. */
+  /** Vector clock of the deletion. */
   readonly clock: VectorClock;
-  /** All writes to the key that this replica knows of: those in `clock` and concurrent ones. */
+  /** Merged clock of all locally known writes to the key, including concurrent writes. */
   readonly known: VectorClock;
 }
 
-/** How far a replica has collected. */
+/** A replica's garbage collection progress. */
 export interface CollectionProgress {
   /** A tombstone whose clock is within the cut can be removed. */
   readonly cut: VersionVector;
-  /** All living replicas have seen every write up to here: at least {@linkcode cut}. */
+  /** Versions that all live replicas have seen. Always includes {@linkcode cut}. */
   readonly collected: VersionVector;
 }
 
 /**
- * How many collections a tombstone survives after a deleted value has reappeared, so that the replica
- * that sent the value learns of the deletion. If it does not within this time, the value may reappear
- * once more and is deleted again.
+ * Number of collection passes that a tombstone survives after its deleted value reappears, giving
+ * the sender time to learn of the deletion. If the sender misses it, the value may reappear and is
+ * deleted again.
  */
 export const RESURRECTED_COLLECTIONS = 8;
 
 /**
+ * Decides when tombstones can be removed, and detects deleted values that arrive afterward.
+ *
  * @example
  * ```ts
  * import { TombstoneCollector } from "./tombstone_collector.ts";
@@ -51,7 +52,7 @@ export class TombstoneCollector implements CollectionProgress {
   readonly #cuts = new StableCuts();
   #cut: VersionVector = new Map();
   #collected: VersionVector = new Map();
-  /** Collections that a tombstone still has to survive, by key. */
+  /** Remaining collection passes that each tombstone must survive, by key. */
   readonly #resurrected = new Map<string, number>();
 
   get cut(): VersionVector {
@@ -63,66 +64,68 @@ export class TombstoneCollector implements CollectionProgress {
   }
 
   /**
-   * Looks for the next stable cut.
+   * Runs one collection pass, advancing the stable cut if possible.
    *
-   * @param seenBy What each living replica has seen, this one included.
-   * @returns The keys of the tombstones to remove now.
+   * @param seenBy Version vector of each live replica, including this one.
+   * @returns The keys of the tombstones to remove.
    */
   collect(tombstones: readonly Tombstone[], seenBy: SeenBy): string[] {
     const stable = this.#cuts.next(seenBy);
-    if (stable !== undefined) this.#raise(stable.cut, stable.covered);
+    if (stable !== undefined) this.#advance(stable.cut, stable.covered);
     return tombstones
       .filter(({ key, known }) => isWithin(known, this.#cut) && !this.#survives(key))
       .map(({ key }) => key);
   }
 
   /**
-   * Adopts how far a peer has collected. All writes in `theirs.collected` must have been seen here.
+   * Adopts a peer's collection progress. This replica must have seen all writes in
+   * `remote.collected`.
    *
-   * @param missing Tombstones here that the peer may have removed.
-   * @returns The keys of those to remove here, too.
+   * @param missing Local tombstones that the peer may have removed.
+   * @returns The keys of the tombstones to remove.
    */
-  merge(theirs: CollectionProgress, missing: readonly Tombstone[]): string[] {
+  merge(remote: CollectionProgress, missing: readonly Tombstone[]): string[] {
     const before = this.#cut;
-    this.#raise(theirs.cut, theirs.collected);
-    // What was within the cut here already is left to `collect`, which respects resurrected tombstones;
-    // but `collect` would never remove one with a concurrent write beyond the cut.
+    this.#advance(remote.cut, remote.collected);
+    // Leave tombstones that were already within the local cut to `collect`, which honors the
+    // resurrection grace period. The exception is a tombstone with a concurrent write beyond the
+    // cut, which `collect` would never remove.
     return missing
-      .filter(({ clock }) => isWithin(clock, theirs.cut))
+      .filter(({ clock }) => isWithin(clock, remote.cut))
       .filter(({ clock, known }) => !isWithin(clock, before) || !isWithin(known, this.#cut))
       .map(({ key }) => key);
   }
 
   /**
-   * Whether a value that would win here was deleted before, and its tombstone removed.
+   * Returns whether an otherwise winning write was already deleted and its tombstone collected.
    *
-   * @param version The number that `node` gave to the write.
+   * @param version The write's sequence number on `node`.
    */
   isDeleted(node: string, version: number): boolean {
     return version <= versionOf(this.#collected, node);
   }
 
-  /** Whether a tombstone with this clock can be removed everywhere, so that none needs to be stored. */
+  /** Returns whether a tombstone with this clock is already collectible and need not be stored. */
   isObsolete(clock: VectorClock): boolean {
     return isWithin(clock, this.#cut);
   }
 
-  /** A deleted value has reappeared at `key`: its tombstone survives the next collections. */
-  keep(key: string): void {
+  /** Starts a grace period for the tombstone at `key` after its deleted value reappears. */
+  retain(key: string): void {
     this.#resurrected.set(key, RESURRECTED_COLLECTIONS);
   }
 
-  /** There is no tombstone at `key` any more. */
+  /** Cancels the grace period once `key` no longer has a tombstone. */
   release(key: string): void {
     this.#resurrected.delete(key);
   }
 
-  #raise(cut: VersionVector, collected: VersionVector): void {
+  #advance(cut: VersionVector, collected: VersionVector): void {
     this.#cut = mergeVersions(this.#cut, cut);
     this.#collected = mergeVersions(this.#collected, collected);
   }
 
-  /** Whether the tombstone at `key` survives this collection; counts it. */
+  /** Consumes one pass of the grace period of `key` and returns whether the tombstone survives. */
   #survives(key: string): boolean {
     const left = this.#resurrected.get(key) ?? 0;
     if (left > 1) this.#resurrected.set(key, left - 1);
@@ -131,7 +134,7 @@ export class TombstoneCollector implements CollectionProgress {
   }
 }
 
-/** The keys of the tombstones whose clock is within `cut`. */
+/** Returns the keys of the tombstones whose clock is within `cut`. */
 export function keysWithin(tombstones: readonly Tombstone[], cut: VersionVector): string[] {
   return tombstones.filter(({ clock }) => isWithin(clock, cut)).map(({ key }) => key);
 }

@@ -1,49 +1,52 @@
 /**
- * Registers that are written by transactions: for each register the latest transaction wins, and a
- * transaction is joined as a whole, so no reader sees a part of it. Every replica can write at any time,
- * without coordination (Bailis, Davidson, Fekete, Ghodsi, Hellerstein and Stoica 2013, "Highly
- * Available Transactions").
+ * Transactional last-writer-wins registers. Each transaction is a single entry and is joined
+ * atomically, so readers never see a partial transaction.
  *
  * ```text
  * key     node, "/", number of the transaction, from 1 (ordered_number.ts)
- * entry   key, time (hybrid_logical_clock.ts), how many writes, each with its register and
+ * entry   key, time (hybrid_logical_clock.ts), write count, each with its register and
  *         value, by ascending register
  * ```
  *
- * A transaction is kept while it is the latest one of at least one register. Although others are dropped,
- * states are a join-semilattice: a state is the latest transaction of each register, transactions are
- * totally ordered, the join takes the maximum for each register, and a product of chains is a lattice. To
- * drop a transaction that is not the latest one anywhere does not change any maximum.
+ * A transaction is retained while it is the latest for at least one register. States still form a
+ * join-semilattice: a state maps each register to its latest transaction, transactions are totally
+ * ordered, the join is the per-register maximum, and a product of chains is a lattice. Dropping a
+ * fully superseded transaction changes no maximum.
  *
  * @module
  */
+import { InvalidValueError } from "../errors.ts";
 import { type ByteReader, type ByteWriter, equalBytes } from "./bytes.ts";
-import { EntryMap, type Joined } from "./entry_map.ts";
-import { ReplacedVersions } from "./held_versions.ts";
+import { EntryMap, type JoinResult } from "./entry_map.ts";
+import { SupersedingVersionIndex } from "./version_index.ts";
 import {
   compareStamps,
   HybridLogicalClock,
   isAhead,
   readTime,
-  type Stamp,
+  type HlcTimestamp,
   writeTime,
 } from "./hybrid_logical_clock.ts";
 import { numberedKey, parseNumberedKey } from "./ordered_number.ts";
 
 interface Transaction {
-  readonly stamp: Stamp;
-  /** The number that its node gave it. */
+  readonly stamp: HlcTimestamp;
+  /** Per-node sequence number. */
   readonly number: number;
-  /** By register, ascending. */
+  /** Written values, sorted by register name. */
   readonly writes: ReadonlyMap<string, Uint8Array>;
 }
 
-/** The lengths of a register and its value. */
+/** Minimum encoded size of a write: the length prefixes of the register name and the value. */
 const WRITE_BYTES_MIN = 2;
 
 /**
- * A node that returns must have kept all its own transactions, or take a new name: a second transaction
- * with the same number is a conflict, and replicas refuse it.
+ * Last-writer-wins registers with atomic multi-register writes. Any replica can commit without
+ * coordination (Bailis, Davidson, Fekete, Ghodsi, Hellerstein and Stoica 2013, "Highly Available
+ * Transactions").
+ *
+ * After a restart, a node must restore all of its transactions or use a new name. Replicas reject a
+ * reused sequence number as a conflict.
  *
  * @example
  * ```ts
@@ -57,93 +60,106 @@ const WRITE_BYTES_MIN = 2;
  * ```
  */
 export class TxnRegister extends EntryMap<Transaction> {
+  /** Name of this replica. */
   readonly node: string;
-  /** Origins are nodes, versions the numbers of transactions. */
-  readonly versions: ReplacedVersions;
+  /** Version index, with nodes as origins and transaction sequence numbers as versions. */
+  readonly versions: SupersedingVersionIndex;
   readonly #clock: HybridLogicalClock;
   /** The latest transaction, by register. */
   readonly #latest = new Map<string, Transaction>();
-  /** Of how many registers a transaction is the latest. */
-  readonly #uses = new Map<Transaction, number>();
+  /** Reference counts: the number of registers for which each transaction is the latest. */
+  readonly #refCounts = new Map<Transaction, number>();
 
   /**
-   * @param node The name of this replica, which no other replica uses.
-   * @throws RangeError when it is empty.
+   * Creates an empty replica.
+   *
+   * @param node Unique name of this replica.
+   * @throws InvalidValueError if `node` is empty.
    */
   constructor(node: string) {
     super();
     this.#clock = new HybridLogicalClock(node);
     this.node = this.#clock.node;
-    this.versions = new ReplacedVersions(this.node);
+    this.versions = new SupersedingVersionIndex(this.node);
   }
 
   /**
-   * Writes all of `writes` at once, later than all that is here. Keeps copies of the values.
+   * Applies `writes` atomically, superseding all locally known writes to those registers.
    *
-   * @throws RangeError when there are none, or this node has written 2^53 - 1 transactions.
+   * @param writes Values by register name. The values are copied.
+   * @param nowMs Local time in Unix milliseconds.
+   * @returns The timestamp of the transaction.
+   * @throws InvalidValueError if `writes` is empty, `nowMs` is not finite, or this node has
+   *   committed 2^53 - 1 transactions.
    */
-  commit(writes: ReadonlyMap<string, Uint8Array>, nowMs: number): Stamp {
+  commit(writes: ReadonlyMap<string, Uint8Array>, nowMs: number): HlcTimestamp {
     if (writes.size === 0) {
-      throw new RangeError("cannot commit a transaction because it must write something");
+      throw new InvalidValueError("cannot commit transaction: it has no writes");
     }
     const number = this.versions.nextOwn();
     const stamp = this.#clock.next(nowMs);
-    // Two registers that are encoded alike are one.
-    const named = new Map([...writes].map(([register, value]) => [register.toWellFormed(), value]));
-    const ascending = new Map([...named].sort(([a], [b]) => (a < b ? -1 : 1)));
+    // Names with the same UTF-8 encoding refer to the same register.
+    const normalized = new Map(
+      [...writes].map(([register, value]) => [register.toWellFormed(), value]),
+    );
+    const ascending = new Map([...normalized].sort(([a], [b]) => (a < b ? -1 : 1)));
     this.put(numberedKey(this.node, number), { stamp, number, writes: ascending });
     return stamp;
   }
 
-  /** The value of `register`, which the caller must not change. */
+  /**
+   * Returns the value of `register`, or `undefined` if it was never written. Do not modify the
+   * returned bytes.
+   */
   get(register: string): Uint8Array | undefined {
     const name = register.toWellFormed();
     return this.#latest.get(name)?.writes.get(name);
   }
 
-  stampOf(register: string): Stamp | undefined {
+  /** Returns the timestamp of the latest transaction that wrote `register`, if any. */
+  stampOf(register: string): HlcTimestamp | undefined {
     return this.#latest.get(register.toWellFormed())?.stamp;
   }
 
-  /** All registers ever written, ascending by UTF-16 code units. */
+  /** Returns the names of all written registers, sorted by UTF-16 code units. */
   registers(): string[] {
     return [...this.#latest.keys()].sort();
   }
 
   protected override joinValues(
-    mine: Transaction | undefined,
-    theirs: Transaction,
+    local: Transaction | undefined,
+    remote: Transaction,
     nowMs: number,
-  ): Joined<Transaction> {
-    if (mine !== undefined) {
-      return equalTransactions(mine, theirs) ? { value: mine } : { refused: "conflict" };
+  ): JoinResult<Transaction> {
+    if (local !== undefined) {
+      return equalTransactions(local, remote) ? { value: local } : { refused: "conflict" };
     }
     let isLatest = false;
-    for (const register of theirs.writes.keys()) {
+    for (const register of remote.writes.keys()) {
       const latest = this.#latest.get(register);
-      isLatest ||= latest === undefined || compareTransactions(theirs, latest) > 0;
+      isLatest ||= latest === undefined || compareTransactions(remote, latest) > 0;
     }
     if (!isLatest) return { value: undefined };
-    return isAhead(theirs.stamp, nowMs) ? { refused: "ahead" } : { value: theirs };
+    return isAhead(remote.stamp, nowMs) ? { refused: "ahead" } : { value: remote };
   }
 
   protected override afterJoin(_key: string, { stamp, number }: Transaction): void {
-    this.versions.mention(stamp.node, number);
-    this.versions.note(stamp.node, number);
+    this.versions.markReferenced(stamp.node, number);
+    this.versions.markSeen(stamp.node, number);
   }
 
-  protected override put(key: string, { stamp, number, writes: lent }: Transaction): void {
+  protected override put(key: string, { stamp, number, writes: borrowed }: Transaction): void {
     const writes = new Map<string, Uint8Array>();
-    for (const [register, value] of lent) writes.set(register, new Uint8Array(value));
+    for (const [register, value] of borrowed) writes.set(register, new Uint8Array(value));
     const transaction = { stamp, number, writes };
     this.#clock.observe(stamp);
     super.put(key, transaction);
-    this.versions.hold(stamp.node, number, key);
+    this.versions.add(stamp.node, number, key);
     for (const register of writes.keys()) {
       const before = this.#latest.get(register);
       if (before !== undefined && compareTransactions(transaction, before) < 0) continue;
       this.#latest.set(register, transaction);
-      this.#uses.set(transaction, (this.#uses.get(transaction) ?? 0) + 1);
+      this.#refCounts.set(transaction, (this.#refCounts.get(transaction) ?? 0) + 1);
       if (before !== undefined) this.#release(before);
     }
   }
@@ -169,20 +185,23 @@ export class TxnRegister extends EntryMap<Transaction> {
     return { stamp, number, writes };
   }
 
-  /** `transaction` is the latest one of one register less. */
+  /** Decrements the reference count of `transaction` and drops the transaction at zero. */
   #release(transaction: Transaction): void {
-    const left = this.#uses.get(transaction)! - 1;
-    this.#uses.set(transaction, left);
+    const left = this.#refCounts.get(transaction)! - 1;
+    this.#refCounts.set(transaction, left);
     if (left > 0) return;
     const { stamp, number } = transaction;
     const key = numberedKey(stamp.node, number);
-    this.#uses.delete(transaction);
-    this.versions.release(stamp.node, number, key);
+    this.#refCounts.delete(transaction);
+    this.versions.remove(stamp.node, number, key);
     this.drop(key);
   }
 }
 
-/** By stamp. Two share one only when a node is broken; then the later number wins. */
+/**
+ * Compares by timestamp. On a tie, which only a faulty node can cause, the higher sequence number
+ * wins.
+ */
 function compareTransactions(a: Transaction, b: Transaction): number {
   return compareStamps(a.stamp, b.stamp) || a.number - b.number;
 }

@@ -1,12 +1,12 @@
 /**
- * Vector clocks: the stamp of one value, which tells whether another write knew of it (Fidge 1988;
- * Mattern 1989, "Virtual Time and Global States of Distributed Systems").
+ * Vector clocks, which determine whether two writes are causally ordered or concurrent.
  *
- * A clock counts, for each node, the writes that led to the value. The arithmetic is that of version
- * vectors, which summarise a whole replica instead (version_vector.ts).
+ * A vector clock describes the history of one value. It shares its arithmetic with version vectors,
+ * which summarize a whole replica (version_vector.ts).
  *
  * @module
  */
+import { InvalidValueError } from "../errors.ts";
 import {
   compareVersions,
   mergeVersions,
@@ -16,13 +16,16 @@ import {
   writeVersions,
 } from "./version_vector.ts";
 
-/** Writes that led to a value, by node; an absent node counts as 0, and 0 is never written. */
+/**
+ * Per-node count of the writes in a value's causal history. Absent nodes count as 0, and zeros are
+ * never stored (Fidge 1988; Mattern 1989, "Virtual Time and Global States of Distributed Systems").
+ */
 export type VectorClock = ReadonlyMap<string, number>;
 
 /**
- * The clock of a write of `node` that knew of `clock`. That one is not modified.
+ * Returns a copy of `clock` with the count of `node` incremented.
  *
- * @throws RangeError when the node has written 2^53 - 1 times.
+ * @throws InvalidValueError if the count would exceed 2^53 - 1.
  *
  * @example
  * ```ts
@@ -38,20 +41,20 @@ export function tick(clock: VectorClock, node: string): VectorClock {
   const name = node.toWellFormed();
   const writes = versionOf(clock, name);
   if (writes >= Number.MAX_SAFE_INTEGER) {
-    throw new RangeError(
-      `cannot tick a vector clock because a count must be at most 2^53 - 1: got one more of "${node}"`,
+    throw new InvalidValueError(
+      `cannot tick vector clock: the count of "${node}" would exceed 2^53 - 1`,
     );
   }
   return new Map(clock).set(name, writes + 1);
 }
 
 /**
- * `before` means that the write of `b` knew of that of `a` and replaces it, `concurrent` that
- * neither knew of the other.
+ * Compares two clocks. Returns `before` if `a` happened before `b`, `after` for the reverse, and
+ * otherwise `equal` or `concurrent`.
  */
 export const compareClocks: (a: VectorClock, b: VectorClock) => VectorOrder = compareVersions;
 
-/** The least clock that covers both. Neither is modified. */
+/** Returns the pointwise maximum of two clocks without modifying either. */
 export const mergeClocks: (a: VectorClock, b: VectorClock) => VectorClock = mergeVersions;
 
 export const writeClock = writeVersions;

@@ -1,58 +1,64 @@
 /**
- * Version vectors: the summary a replica gossips so that peers send only what it lacks.
+ * Version vectors: the summary that a replica gossips so that peers send only what it lacks.
  *
- * Maps each origin to a number up to which everything of it was seen. Vectors form a join-semilattice
- * under {@linkcode mergeVersions}: they may arrive late, twice or out of order. Not to be confused with a
- * vector clock, which stamps one value (vector_clock.ts).
+ * Vectors form a join-semilattice under {@linkcode mergeVersions}, so they tolerate delay,
+ * duplication and reordering. A version vector describes a replica, whereas a vector clock
+ * describes one value (vector_clock.ts).
  *
- * One origin may stand for all lives of a node that have ended (lives.ts): then everything of them was
- * seen, whatever their numbers are, and none of them is named.
+ * One pseudo-origin can replace all ended generations of a node (generations.ts). Every version of
+ * those generations then counts as seen.
  *
  * @module
  */
 import type { ByteReader, ByteWriter } from "./bytes.ts";
-import { forgetEnded, hasEnded, isEndedGenerations } from "./lives.ts";
+import { pruneEnded, hasEnded, isEndedGenerations } from "./generations.ts";
 
-/** Highest version seen, by origin; an absent origin counts as 0, and 0 is never written. */
+/**
+ * The version up to which all updates have been seen, by origin. Absent origins count as 0, and
+ * zeros are never stored.
+ */
 export type VersionVector = ReadonlyMap<string, number>;
 
 export type VectorOrder = "equal" | "before" | "after" | "concurrent";
 
-/** Of a life that has ended every version was seen. */
+/** Version reported for an ended generation, all of whose updates count as seen. */
 const EVERY_VERSION = Number.MAX_SAFE_INTEGER;
 
 export function versionOf(vector: VersionVector, origin: string): number {
   return vector.get(origin) ?? (hasEnded(vector, origin) ? EVERY_VERSION : 0);
 }
 
-/** The least vector that dominates both, in O(|a| + |b|). Neither is modified. */
+/** Returns the pointwise maximum of two vectors in O(|a| + |b|), without modifying either. */
 export function mergeVersions(a: VersionVector, b: VersionVector): VersionVector {
   const merged = new Map(a);
-  let hasForgotten = false;
+  let needsPruning = false;
   for (const [origin, version] of b) {
     if (version <= versionOf(merged, origin)) continue;
     merged.set(origin, version);
-    hasForgotten ||= isEndedGenerations(origin);
+    needsPruning ||= isEndedGenerations(origin);
   }
-  if (hasForgotten) forgetEnded(merged, merged);
+  if (needsPruning) pruneEnded(merged, merged);
   return merged;
 }
 
-/** The greatest vector that both dominate. */
+/** Returns the pointwise minimum of two vectors. */
 export function meetVersions(a: VersionVector, b: VersionVector): VersionVector {
-  const met = new Map<string, number>();
+  const result = new Map<string, number>();
   for (const [origin, version] of a) {
-    const least = Math.min(version, versionOf(b, origin));
-    if (least > 0) met.set(origin, least);
+    const minimum = Math.min(version, versionOf(b, origin));
+    if (minimum > 0) result.set(origin, minimum);
   }
-  // A life that has ended for `a` alone is named by `b` alone.
+  // A generation that only `a` marks as ended is listed only in `b`.
   for (const [origin, version] of b) {
-    if (version > 0 && !a.has(origin) && hasEnded(a, origin)) met.set(origin, version);
+    if (version > 0 && !a.has(origin) && hasEnded(a, origin)) result.set(origin, version);
   }
-  return met;
+  return result;
 }
 
-/** Compares two vectors: `before` means that `b` has seen everything that `a` has, and more. */
+/**
+ * Compares two vectors. Returns `before` if `b` strictly dominates `a`, `after` for the reverse,
+ * and otherwise `equal` or `concurrent`.
+ */
 export function compareVersions(a: VersionVector, b: VersionVector): VectorOrder {
   const more = exceedsVersions(a, b);
   const less = exceedsVersions(b, a);
@@ -61,13 +67,13 @@ export function compareVersions(a: VersionVector, b: VersionVector): VectorOrder
   return less ? "before" : "equal";
 }
 
-/** Whether `a` has seen something that `b` has not. */
+/** Returns whether `a` includes a version that `b` does not. */
 export function exceedsVersions(a: VersionVector, b: VersionVector): boolean {
   for (const [origin, version] of a) if (version > versionOf(b, origin)) return true;
   return false;
 }
 
-/** Appends `vector`: how many origins, then each with its version, by ascending origin. */
+/** Encodes `vector` as a count followed by (origin, version) pairs sorted by origin. */
 export function writeVersions(writer: ByteWriter, vector: VersionVector): void {
   const origins = [...vector.keys()].filter((origin) => versionOf(vector, origin) > 0).sort();
   writer.number(origins.length);

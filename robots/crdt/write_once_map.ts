@@ -1,15 +1,15 @@
 /**
- * A grow-only map from index to bytes in which a value, once written, never changes: the join of
- * two maps that agree where they overlap is their union, so merging is idempotent and order-free.
- * Two maps that disagree have no join; then {@linkcode WriteOnceMap.put} returns `conflict` and
- * changes nothing.
+ * Grow-only map from indexes to immutable byte values. The join of two compatible maps is their
+ * union, so merging is idempotent and commutative. Maps that disagree on a value have no join:
+ * {@linkcode WriteOnceMap.put} returns `conflict` and changes nothing.
  *
  * @module
  */
+import { InvalidValueError } from "../errors.ts";
 import { Bitset } from "./bitset.ts";
 import { equalBytes } from "./bytes.ts";
 
-/** Must not be changed after it was passed on. */
+/** A value and its index. Do not modify it after passing it to a map. */
 export interface IndexedValue {
   readonly index: number;
   readonly value: Uint8Array;
@@ -18,87 +18,98 @@ export interface IndexedValue {
 export type PutOutcome = "added" | "same" | "conflict";
 
 /**
- * Values by index; unordered inside, ordered only when read with {@linkcode WriteOnceMap.entries}.
+ * A fixed-size map in which each index can be written once.
  *
- * Maps that are likely to hold equal values can share them: then a map takes little more than a bit for
- * each entry. This only saves memory; results are the same.
+ * Maps that are likely to hold equal values can share a value pool, which reduces memory to about
+ * one bit per entry without affecting behavior.
  */
 export class WriteOnceMap {
   readonly #known: Bitset;
-  /** The first value that any of the maps had at each index. */
+  /** Shared pool: the first value that any of the maps stored at each index. */
   readonly #common: (IndexedValue | undefined)[];
-  /** Where this map has another value than that. */
+  /** Values that differ from the shared pool. */
   #own: Map<number, IndexedValue> | undefined;
 
   /**
-   * @param size One more than the highest index.
-   * @param common Shared with other maps of the same size; empty at first.
+   * Creates an empty map.
+   *
+   * @param size Number of indexes.
+   * @param common Value pool shared by maps of the same size, initially an empty array. Defaults to
+   *   a private pool.
    */
   constructor(size: number, common: (IndexedValue | undefined)[] = []) {
     this.#known = new Bitset(size);
     this.#common = common;
-    // Not filled bit by bit: that would make it slow to read.
+    // Preallocate, because an array that grows sparsely is slow to read.
     if (common.length < size) common.length = size;
   }
 
-  /** A live view: take a snapshot of it before keeping it. */
+  /** The indexes that have a value. This is a live view; call `snapshot()` for a stable copy. */
   get known(): Bitset {
     return this.#known;
   }
 
+  /** Returns the entry at `index`, or `undefined` if there is none. */
   get(index: number): IndexedValue | undefined {
     if (!this.#known.has(index)) return undefined;
     return this.#own?.get(index) ?? this.#common[index];
   }
 
-  /** Whether `entry` does not contradict what is known. */
+  /** Returns whether `entry` can be stored without a conflict. */
   agrees(entry: IndexedValue): boolean {
     const present = this.get(entry.index);
     return present === undefined || present === entry || equalBytes(present.value, entry.value);
   }
 
   /**
-   * Writes a value where there is none. Keeps the entry itself, unless its value is a part of
-   * something larger.
+   * Stores `entry` if its index is empty. The value is copied only if it is a view into a larger
+   * buffer.
    *
-   * @throws RangeError when the index is not below the size.
+   * @returns `added`, `same` if an equal value is present, or `conflict` if a different value is.
+   * @throws InvalidValueError if the index is out of range.
    */
   put(entry: IndexedValue): PutOutcome {
     if (!this.#known.add(entry.index)) return this.agrees(entry) ? "same" : "conflict";
     const common = this.#common[entry.index];
-    if (common === undefined) this.#common[entry.index] = owned(entry);
+    if (common === undefined) this.#common[entry.index] = copyIfView(entry);
     else if (common !== entry && !equalBytes(common.value, entry.value)) {
-      (this.#own ??= new Map()).set(entry.index, owned(entry));
+      (this.#own ??= new Map()).set(entry.index, copyIfView(entry));
     }
     return "added";
   }
 
   /**
-   * Writes which indexes have a value into `words` from `at` on, a bit for each.
+   * Saves the occupied indexes to `words` as a bitmap, starting at offset `at`.
    *
-   * @throws Error when it has another value somewhere than the maps with which it shares values.
+   * @throws InvalidValueError if any value differs from the shared pool.
    */
   suspend(words: Int32Array, at: number): void {
-    if (this.#own !== undefined) throw new Error("cannot suspend a map with values of its own");
+    if (this.#own !== undefined)
+      throw new InvalidValueError(
+        "cannot suspend map: it has values that differ from the shared pool",
+      );
     this.#known.suspend(words, at);
   }
 
-  /** Becomes the map that {@linkcode suspend} wrote there, of one that shares the same values. */
+  /**
+   * Restores the contents that a map with the same pool saved to `words` at offset `at` with
+   * {@linkcode suspend}.
+   */
   resume(words: Int32Array, at: number): void {
     this.#own = undefined;
     this.#known.resume(words, at);
   }
 
-  /** By ascending index. */
+  /** Yields the entries in index order. */
   *entries(): Generator<IndexedValue> {
     for (const index of this.#known.values()) yield this.get(index)!;
   }
 }
 
-/** A view into a message would keep the whole message in memory. */
-function owned(entry: IndexedValue): IndexedValue {
+/** Copies a value that is a view, which would otherwise keep the entire message in memory. */
+function copyIfView(entry: IndexedValue): IndexedValue {
   const { index, value } = entry;
   if (value.length === value.buffer.byteLength) return entry;
-  // Not value.slice(): for a Buffer that is a view again.
+  // Avoid `value.slice()`, which returns a view for a Buffer.
   return { index, value: new Uint8Array(value) };
 }

@@ -1,44 +1,58 @@
 /**
- * Names of robots and ids of messages.
+ * Robot and message identifiers.
  *
  * @module
  */
+import { InvalidValueError } from "../errors.ts";
 
 declare const brand: unique symbol;
 
-/** Names one robot in its run: 1 to 64 letters, digits, `_`, `.` or `-`, which is not the first. */
+/**
+ * A robot's name, unique within a run: 1 to 64 letters, digits, `_`, `.` or `-`, not starting with
+ * `-`.
+ */
 export type RobotId = string & { readonly [brand]: "RobotId" };
 
-/** `robot-generation-seq`: unique for ever, because every incarnation has a new generation number. */
+/**
+ * A message ID of the form `robot-generation-seq`. The generation keeps IDs unique across restarts.
+ */
 export type MessageId = string & { readonly [brand]: "MessageId" };
 
 const ROBOT_ID = /^[A-Za-z0-9_.][A-Za-z0-9_.-]{0,63}$/;
 
-/** Whether `text` can name a robot. */
+/** Returns whether `text` is a valid robot ID. */
 export function isRobotId(text: string): text is RobotId {
   return ROBOT_ID.test(text);
 }
 
-/** @throws RangeError when `text` cannot name a robot. */
+/**
+ * Validates `text` and returns it as a {@linkcode RobotId}.
+ *
+ * @throws InvalidValueError if `text` is not a valid robot ID.
+ */
 export function robotId(text: string): RobotId {
   if (isRobotId(text)) return text;
-  throw new RangeError(
-    `cannot name a robot because its name must be 1 to 64 letters, digits, "_", "." or "-": got ${JSON.stringify(text)}`,
+  throw new InvalidValueError(
+    `robot name must be 1 to 64 letters, digits, "_", "." or "-", got ${JSON.stringify(text)}`,
   );
 }
 
-/** r1 is the first. */
+/** Returns the default name for a zero-based index: r1, r2, and so on. */
 export function robotName(index: number): RobotId {
   return `r${index + 1}` as RobotId;
 }
 
-/** Identifies a message: number `seq` of incarnation `generation` of robot `from`. */
+/** The fields that uniquely identify a message. */
 export interface Origin {
+  /** The sending robot. */
   readonly from: RobotId;
+  /** The sender's generation, which changes on every restart. */
   readonly generation: number;
+  /** Sequence number within the generation, starting at 1. */
   readonly seq: number;
 }
 
+/** Formats a message's origin as `robot-generation-seq`. */
 export function messageId({ from, generation, seq }: Origin): MessageId {
   return `${from}-${generation}-${seq}` as MessageId;
 }

@@ -1,14 +1,13 @@
 /**
- * JSON that keeps large integers. `JSON.parse` turns 9007199254740993 into 9007199254740992, and then two
- * different ids are equal. Here
+ * JSON with lossless large integers. `JSON.parse` rounds 9007199254740993 to 9007199254740992,
+ * which makes distinct IDs compare equal.
  *
- * - an integer written with digits alone is exact: a `bigint` beyond 2^53 and always a `number` below, so
- *   that `===` compares correctly;
- * - a number with a point or an exponent is a double, as in nearly every language: `1.0` is 1, and `1e20`
- *   stays a `number` and is written with its exponent.
+ * Integer literals are parsed exactly: always as a `number` within the safe range and as a `bigint`
+ * outside it, so `===` works. Literals with a fraction or exponent are doubles, as in most
+ * languages: `1.0` is 1, and `1e20` stays a `number` and is serialized with its exponent.
  *
- * A value that was parsed and written is read as the same value again. Texts without sixteen digits in a
- * row, nearly all, are as fast as with `JSON`.
+ * Parsed values round-trip. Input without 16 consecutive digits is processed at native `JSON`
+ * speed.
  *
  * @module
  */
@@ -19,12 +18,12 @@ declare global {
       text: string,
       reviver: (key: string, value: unknown, context: { readonly source?: string }) => unknown,
     ): unknown;
-    /** An object that `stringify` writes as this text. */
+    /** Returns an object that `stringify` serializes verbatim as `text`. */
     rawJSON(text: string): object;
   }
 }
 
-/** An integer is a `bigint` where a `number` would round it. */
+/** A JSON number. Integers outside the safe range are `bigint`s. */
 export type JsonNumber = number | bigint;
 
 /** Any JSON value. */
@@ -36,15 +35,15 @@ export type Json =
   | readonly Json[]
   | { readonly [key: string]: Json };
 
-/** The least integer that a double may round has sixteen digits. */
+/** Number of digits in the smallest unsafe integer. */
 const LONG_DIGITS = 16;
 
-const WHOLE = /^-?\d+$/;
+const INTEGER = /^-?\d+$/;
 
 /**
- * Parses a text.
+ * Parses JSON, returning unsafe integers as `bigint`s.
  *
- * @throws SyntaxError when it is not JSON.
+ * @throws SyntaxError if `text` is not valid JSON.
  *
  * @example
  * ```ts
@@ -53,11 +52,11 @@ const WHOLE = /^-?\d+$/;
  * ```
  */
 export function parseJson(text: string): unknown {
-  return hasLongNumber(text) ? JSON.parse(text, exactly) : JSON.parse(text);
+  return hasLongNumber(text) ? JSON.parse(text, reviveBigInt) : JSON.parse(text);
 }
 
 /**
- * Like `JSON.stringify`, but writes a `bigint` as its digits.
+ * Like `JSON.stringify`, but serializes a `bigint` as an integer literal.
  *
  * @example
  * ```ts
@@ -71,13 +70,15 @@ export function stringifyJson(value: unknown, indent?: number): string {
   try {
     text = JSON.stringify(value, undefined, indent);
   } catch {
-    // It contains a bigint. Any other error is thrown again.
-    return JSON.stringify(value, inDigits, indent);
+    // Assume the value contains a bigint. Any other error is thrown again by the retry.
+    return JSON.stringify(value, replaceBigInt, indent);
   }
-  return text !== undefined && hasLongNumber(text) ? JSON.stringify(value, inDigits, indent) : text;
+  return text !== undefined && hasLongNumber(text)
+    ? JSON.stringify(value, replaceBigInt, indent)
+    : text;
 }
 
-/** Whether a parsed value is an object with fields. */
+/** Returns whether `value` is a non-null, non-array object. */
 export function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
@@ -86,7 +87,7 @@ export function isNumber(value: unknown): value is JsonNumber {
   return typeof value === "number" || typeof value === "bigint";
 }
 
-export function isWhole(value: unknown): value is JsonNumber {
+export function isInteger(value: unknown): value is JsonNumber {
   return typeof value === "bigint" || Number.isInteger(value);
 }
 
@@ -94,25 +95,35 @@ export function greater(a: JsonNumber, b: JsonNumber): JsonNumber {
   return a < b ? b : a;
 }
 
-export function successor(whole: JsonNumber): JsonNumber {
-  const rough = Number(whole) + 1;
-  return Number.isSafeInteger(rough) ? rough : BigInt(whole) + 1n;
+export function successor(integer: JsonNumber): JsonNumber {
+  const approximate = Number(integer) + 1;
+  return Number.isSafeInteger(approximate) ? approximate : BigInt(integer) + 1n;
 }
 
-function exactly(_: string, value: unknown, { source }: { readonly source?: string }): unknown {
+function reviveBigInt(
+  _: string,
+  value: unknown,
+  { source }: { readonly source?: string },
+): unknown {
   if (typeof value !== "number" || Number.isSafeInteger(value)) return value;
-  return source !== undefined && WHOLE.test(source) ? BigInt(source) : value;
+  return source !== undefined && INTEGER.test(source) ? BigInt(source) : value;
 }
 
-/** A large double is written with an exponent: otherwise it would be parsed as an exact integer. */
-function inDigits(_: string, value: unknown): unknown {
+/**
+ * Serializes bigints as digits. Large doubles get an exponent so that they are not parsed back as
+ * bigints.
+ */
+function replaceBigInt(_: string, value: unknown): unknown {
   if (typeof value === "bigint") return JSON.rawJSON(String(value));
   if (typeof value !== "number" || !Number.isInteger(value) || Number.isSafeInteger(value))
     return value;
   return JSON.rawJSON(value.toExponential());
 }
 
-/** Whether there are sixteen digits in a row. Looks at every sixteenth character, which each row contains. */
+/**
+ * Returns whether `text` has 16 consecutive digits. Sampling every 16th character finds any such
+ * run.
+ */
 function hasLongNumber(text: string): boolean {
   for (let at = LONG_DIGITS - 1; at < text.length; at += LONG_DIGITS) {
     if (!isDigit(text, at)) continue;

@@ -1,7 +1,7 @@
 /**
- * Lamport's logical clock (Lamport 1978, "Time, Clocks, and the Ordering of Events in a Distributed
- * System"): if one event could have caused another, its stamp is smaller. A clock is a number, the
- * stamp of its robot's last event.
+ * Lamport logical clocks (Lamport 1978, "Time, Clocks, and the Ordering of Events in a Distributed
+ * System"). If one event happened before another, its timestamp is smaller. A clock is represented
+ * by the timestamp of the robot's last event.
  *
  * @module
  */
@@ -9,15 +9,18 @@
 /** The clock before the first event. */
 export const LAMPORT_START = 0;
 
-/** Highest stamp: an unsigned 32-bit integer on the wire. A robot at 1,000 messages/s takes 49 days. */
+/**
+ * Timestamps are uint32 on the wire. At 1,000 messages per second, the clock saturates after 49
+ * days.
+ */
 const LAMPORT_MAX = 0xffff_ffff;
 
-/** The stamp of the next local event, such as a send. */
-export function stamped(clock: number): number {
+/** Returns the timestamp of the next local event, such as a send. */
+export function tickLamport(clock: number): number {
   return clock < LAMPORT_MAX ? clock + 1 : LAMPORT_MAX;
 }
 
-/** The clock after a message that carries `theirs` was received. */
-export function afterReceiving(clock: number, theirs: number): number {
-  return stamped(clock > theirs ? clock : theirs);
+/** Returns the clock after receiving a message with timestamp `remote`. */
+export function afterReceiving(clock: number, remote: number): number {
+  return tickLamport(clock > remote ? clock : remote);
 }

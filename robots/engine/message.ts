@@ -7,20 +7,26 @@ import type { Origin, RobotId } from "./ids.ts";
 
 /** One gossip message: a summary, an update, or both. */
 export interface Message<Summary, Update> extends Origin {
+  /** The sender's Lamport timestamp. */
   readonly lamport: number;
-  /** Requests what the sender lacks according to `summary`. */
+  /** Whether the sender requests the items that its `summary` lacks. */
   readonly wantsUpdate: boolean;
-  /** Offers what the sender holds: a receiver that lacks any of it answers with its own summary. */
+  /**
+   * Whether the sender offers its items. A receiver that lacks any replies with its own summary.
+   */
   readonly offersUpdate: boolean;
+  /** Summary of the sender's state, if included. */
   readonly summary: Summary | undefined;
+  /** Data for the receiver to merge, if included. */
   readonly update: Update | undefined;
 }
 
-/** A message object that is reused, because a new one for each send would be garbage at once. */
+/** A mutable message, reused to avoid an allocation per send. */
 export type Draft<Summary, Update> = {
   -readonly [K in keyof Message<Summary, Update>]: Message<Summary, Update>[K];
 };
 
+/** Creates a reusable message object for `Effects.draft`. */
 export function emptyDraft<Summary, Update>(): Draft<Summary, Update> {
   return {
     from: "" as RobotId,

@@ -6,8 +6,7 @@
 import { type Random, randomBelow } from "./random.ts";
 
 /**
- * Draws up to `fanout` different positions below `count`, each set equally likely (Floyd's
- * algorithm).
+ * Samples up to `fanout` distinct indexes below `count` uniformly at random (Floyd's algorithm).
  */
 export function samplePeers(count: number, fanout: number, random: Random): number[] {
   const chosen: number[] = [];

@@ -1,32 +1,31 @@
 /**
- * Decides when a complete robot is done: it has received nothing new for a quiet period. This is a
- * heuristic, because in an asynchronous network silence proves nothing.
+ * Quiescence detection: a converged robot is done once it has received no new items for a quiet
+ * period. This is a heuristic, because an asynchronous network can delay messages indefinitely.
  *
  * @module
  */
 
 export class Quiescence {
   readonly #quietMs: number;
-  #lastNewsMs: number;
+  #lastUpdateMs: number;
 
   /** @param nowMs The start of the first quiet period. */
   constructor(quietMs: number, nowMs: number) {
     this.#quietMs = quietMs;
-    this.#lastNewsMs = nowMs;
+    this.#lastUpdateMs = nowMs;
   }
 
-  get lastNewsMs(): number {
-    return this.#lastNewsMs;
+  get lastUpdateMs(): number {
+    return this.#lastUpdateMs;
   }
 
-  news(nowMs: number): void {
-    this.#lastNewsMs = nowMs;
+  recordUpdate(nowMs: number): void {
+    this.#lastUpdateMs = nowMs;
   }
 
   reached(nowMs: number): boolean {
-    // After a clock was set back, the period starts over instead of waiting until the clock has
-    // caught up.
-    if (nowMs < this.#lastNewsMs) this.#lastNewsMs = nowMs;
-    return nowMs - this.#lastNewsMs >= this.#quietMs;
+    // If the clock moved backward, restart the period instead of waiting for the clock to catch up.
+    if (nowMs < this.#lastUpdateMs) this.#lastUpdateMs = nowMs;
+    return nowMs - this.#lastUpdateMs >= this.#quietMs;
   }
 }

@@ -5,10 +5,14 @@
  */
 import { xoroshiro128plusFromState } from "pure-rand/generator/xoroshiro128plus";
 
-/** A source of numbers, uniform in [0, 1). */
+/** A random number generator that returns uniform values in [0, 1). */
 export type Random = () => number;
 
-/** A 32-bit hash of `text` (FNV-1a with a final mix), different for every `salt`. */
+/**
+ * Returns a signed, non-cryptographic 32-bit hash of `text` (FNV-1a with a MurmurHash3 finalizer).
+ *
+ * @param salt Selects a different hash function. Defaults to 0.
+ */
 export function hash32(text: string, salt = 0): number {
   let hash = 0x811c9dc5 ^ salt;
   for (let i = 0; i < text.length; i++) {
@@ -17,7 +21,7 @@ export function hash32(text: string, salt = 0): number {
   return mix32(hash);
 }
 
-/** Spreads every bit of a 32-bit integer over all of them (the end of MurmurHash3). */
+/** Applies the MurmurHash3 32-bit finalizer (fmix32). */
 function mix32(value: number): number {
   let mixed = Math.imul(value ^ (value >>> 16), 0x85ebca6b);
   mixed = Math.imul(mixed ^ (mixed >>> 13), 0xc2b2ae35);
@@ -25,8 +29,8 @@ function mix32(value: number): number {
 }
 
 /**
- * A source of randomness for `seed`, with 53 random bits in each number. The initial state is a hash,
- * because from small numbers the generator first gives values close to 1.
+ * Creates a deterministic xoroshiro128+ generator with 53 random bits per number. The seed is
+ * hashed, because a small initial state would make the first outputs close to 1.
  *
  * @example
  * ```ts
@@ -46,14 +50,18 @@ export function seededRandom(seed: string): Random {
   };
 }
 
-/** Odd, and 2^32 over the golden ratio: steps of it visit every 32-bit integer, far apart. */
+/**
+ * 2^32 divided by the golden ratio. As an odd increment, it visits every 32-bit integer with good
+ * spacing.
+ */
 const GOLDEN = 0x9e3779b9;
 
 /**
- * Randomness by key: {@linkcode select} a key such as (robot, action, attempt), and {@linkcode next}
- * gives the numbers of that key, whatever was drawn before. So robots, links and rules need no generators
- * of their own, and the draws of one do not affect another: a failing case can be shrunk piece by piece.
- * Each number has 32 random bits (splitmix32 from a hashed start).
+ * Independent random streams addressed by key. Call {@linkcode select} with a key such as (robot,
+ * action, attempt), and {@linkcode next} returns that key's sequence regardless of earlier draws.
+ * Robots, links and rules can share one generator without affecting each other, so a failing case
+ * can be shrunk one part at a time. Each number has 32 random bits (splitmix32 from a hashed
+ * state).
  *
  * @example
  * ```ts
@@ -71,12 +79,13 @@ export class KeyedRandom {
   readonly #high: number;
   #state = 0;
 
+  /** Creates a generator. Equal seeds produce equal streams. */
   constructor(seed: string) {
     this.#low = hash32(seed, GOLDEN);
     this.#high = hash32(seed, ~GOLDEN);
   }
 
-  /** Selects the key that consists of these 32-bit integers. */
+  /** Starts the stream for a key of up to four 32-bit integers. Omitted parts default to 0. */
   select(a: number, b = 0, c = 0, d = 0): void {
     let state = mix32(this.#low ^ a);
     state = mix32((state + Math.imul(b, GOLDEN)) ^ this.#high);
@@ -84,7 +93,9 @@ export class KeyedRandom {
     this.#state = mix32((state + Math.imul(d, GOLDEN)) | 0);
   }
 
-  /** The next number of the key, uniform in [0, 1). Can be passed on as a `Random`. */
+  /**
+   * Returns the next number of the selected stream, uniform in [0, 1). Can be passed as a `Random`.
+   */
   readonly next: Random = () => {
     this.#state = (this.#state + GOLDEN) | 0;
     let mixed = Math.imul(this.#state ^ (this.#state >>> 16), 0x21f0aaad);
@@ -93,12 +104,12 @@ export class KeyedRandom {
   };
 }
 
-/** A whole number, uniform in [0, bound). */
+/** Returns a uniform random integer in [0, bound). */
 export function randomBelow(random: Random, bound: number): number {
   return Math.floor(random() * bound);
 }
 
-/** Shuffles `items` in place (Fisher and Yates, as Durstenfeld does it) and returns them. */
+/** Shuffles `items` in place (Fisher-Yates, Durstenfeld's variant) and returns the array. */
 export function shuffle<T>(items: T[], random: Random): T[] {
   for (let i = items.length - 1; i > 0; i--) {
     const j = randomBelow(random, i + 1);

@@ -1,15 +1,15 @@
 /**
- * Items in an order that is kept while they come and go: an item's rank and any page of them are there at once,
- * however many there are. In blocks, so that a change moves no more than one.
+ * Sorted collection with fast rank lookup and pagination. Items are stored in blocks, so an
+ * insertion or removal shifts items in only one block.
  *
  * @module
  */
 
-/** Larger blocks cost more to change, more of them more to count. */
+/** Larger blocks make updates slower; smaller blocks make rank lookups slower. */
 const BLOCK_ITEMS_MAX = 128;
 
-/** As many take less than a millisecond. */
-const WAITING_MAX = 512;
+/** Maximum number of buffered changes. Applying a full batch takes under a millisecond. */
+const PENDING_MAX = 512;
 
 interface Block<T> {
   readonly items: T[];
@@ -18,10 +18,12 @@ interface Block<T> {
 
 interface Change<T> {
   readonly item: T;
-  readonly isThere: boolean;
+  readonly isInsert: boolean;
 }
 
 /**
+ * A sorted list that supports rank queries.
+ *
  * @example
  * ```ts
  * import { Ranking } from "./ranking.ts";
@@ -33,18 +35,21 @@ interface Change<T> {
 export class Ranking<T> {
   readonly #compare: (a: T, b: T) => number;
   readonly #weigh: (item: T) => number;
-  /** None is empty. */
+  /** Sorted, non-empty blocks. */
   readonly #blocks: Block<T>[] = [];
-  /** The last item of each block: which one to look at is found without touching the others. */
+  /** The last item of each block, used to locate a block without loading the others. */
   readonly #lasts: Block<T> = { items: [], weights: [] };
-  /** Changes that are made together, at the latest when somebody asks: that is quicker than one by one. */
-  #waiting: Change<T>[] = [];
+  /**
+   * Buffered changes, applied before the next query. Batching is faster than applying each change
+   * immediately.
+   */
+  #pending: Change<T>[] = [];
   #size = 0;
 
   /**
-   * @param compare Must tell any two items apart.
-   * @param weigh A lighter item comes first, whatever `compare` says of it. Weights lie side by side in memory, so
-   * most items need not be looked at.
+   * @param compare A total order: must not return 0 for distinct items.
+   * @param weigh Primary sort key, ascending; `compare` only breaks ties. Weights are stored
+   *   contiguously, so most comparisons do not touch the items.
    */
   constructor(compare: (a: T, b: T) => number, weigh: (item: T) => number = () => 0) {
     this.#compare = compare;
@@ -60,26 +65,26 @@ export class Ranking<T> {
     this.#change(item, true);
   }
 
-  /** Removes an item that is there. */
+  /** Removes `item`, which must be present. */
   delete(item: T): void {
     this.#size -= 1;
     this.#change(item, false);
   }
 
-  /** How many come before it, whether it is there or not. */
+  /** Returns the number of items that sort before `item`, which need not be present. */
   rankOf(item: T): number {
-    this.#settle();
+    this.#flush();
     const weight = this.#weigh(item);
     const at = this.#blockOf(item, weight);
     let before = 0;
     for (let i = 0; i < at; i++) before += this.#blocks[i]!.items.length;
     const block = this.#blocks[at];
-    return block === undefined ? before : before + this.#placeIn(block, item, weight);
+    return block === undefined ? before : before + this.#indexIn(block, item, weight);
   }
 
-  /** All items from a rank on, in order. */
+  /** Yields the items in order, starting at `rank`. */
   *from(rank: number): Generator<T> {
-    this.#settle();
+    this.#flush();
     let before = 0;
     for (const { items } of this.#blocks) {
       for (let i = Math.max(0, rank - before); i < items.length; i++) yield items[i]!;
@@ -87,17 +92,17 @@ export class Ranking<T> {
     }
   }
 
-  #change(item: T, isThere: boolean): void {
-    this.#waiting.push({ item, isThere });
-    if (this.#waiting.length === WAITING_MAX) this.#settle();
+  #change(item: T, isInsert: boolean): void {
+    this.#pending.push({ item, isInsert });
+    if (this.#pending.length === PENDING_MAX) this.#flush();
   }
 
-  #settle(): void {
-    const changes = this.#waiting;
+  #flush(): void {
+    const changes = this.#pending;
     if (changes.length === 0) return;
-    this.#waiting = [];
-    for (const { item, isThere } of changes) {
-      if (isThere) this.#insert(item);
+    this.#pending = [];
+    for (const { item, isInsert } of changes) {
+      if (isInsert) this.#insert(item);
       else this.#remove(item);
     }
   }
@@ -111,35 +116,35 @@ export class Ranking<T> {
       return;
     }
     const { items, weights } = block;
-    const place = this.#placeIn(block, item, weight);
-    items.splice(place, 0, item);
-    weights.splice(place, 0, weight);
+    const index = this.#indexIn(block, item, weight);
+    items.splice(index, 0, item);
+    weights.splice(index, 0, weight);
     if (items.length > BLOCK_ITEMS_MAX) {
       const half = BLOCK_ITEMS_MAX / 2;
       this.#insertBlock(at + 1, { items: items.splice(half), weights: weights.splice(half) });
     }
-    this.#noteLast(at);
+    this.#updateLast(at);
   }
 
   #remove(item: T): void {
     const weight = this.#weigh(item);
     const at = this.#blockOf(item, weight);
     const { items, weights } = this.#blocks[at]!;
-    // Among those of its weight it is found without looking at the others.
-    const place = items.indexOf(
+    // Search by identity among items of equal weight, which avoids dereferencing them.
+    const index = items.indexOf(
       item,
-      first(items.length, (i) => weights[i]! >= weight),
+      binarySearch(items.length, (i) => weights[i]! >= weight),
     );
-    items.splice(place, 1);
-    weights.splice(place, 1);
-    if (items.length > 0) this.#noteLast(at);
+    items.splice(index, 1);
+    weights.splice(index, 1);
+    if (items.length > 0) this.#updateLast(at);
     else
       for (const all of [this.#blocks, this.#lasts.items, this.#lasts.weights]) all.splice(at, 1);
   }
 
-  /** The first block whose last item does not come before `item`. */
+  /** Returns the index of the first block whose last item does not sort before `item`. */
   #blockOf(item: T, weight: number): number {
-    return this.#placeIn(this.#lasts, item, weight);
+    return this.#indexIn(this.#lasts, item, weight);
   }
 
   #insertBlock(at: number, block: Block<T>): void {
@@ -148,14 +153,14 @@ export class Ranking<T> {
     this.#lasts.weights.splice(at, 0, block.weights.at(-1)!);
   }
 
-  #noteLast(at: number): void {
+  #updateLast(at: number): void {
     const { items, weights } = this.#blocks[at]!;
     this.#lasts.items[at] = items.at(-1)!;
     this.#lasts.weights[at] = weights.at(-1)!;
   }
 
-  #placeIn(block: Block<T>, item: T, weight: number): number {
-    return first(block.items.length, (i) => !this.#isBefore(block, i, item, weight));
+  #indexIn(block: Block<T>, item: T, weight: number): number {
+    return binarySearch(block.items.length, (i) => !this.#isBefore(block, i, item, weight));
   }
 
   #isBefore({ items, weights }: Block<T>, i: number, item: T, weight: number): boolean {
@@ -164,12 +169,12 @@ export class Ranking<T> {
   }
 }
 
-/** The first index that `holds`, and with it all after it; `length` when there is none. */
-function first(length: number, holds: (index: number) => boolean): number {
+/** Returns the first index that satisfies the monotonic `predicate`, or `length` if none does. */
+function binarySearch(length: number, predicate: (index: number) => boolean): number {
   let [from, to] = [0, length];
   while (from < to) {
     const middle = (from + to) >>> 1;
-    if (holds(middle)) to = middle;
+    if (predicate(middle)) to = middle;
     else from = middle + 1;
   }
   return from;

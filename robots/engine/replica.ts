@@ -1,72 +1,79 @@
 /**
- * The contract of everything that robots gossip about. A new payload is a new replica; engine, transports
- * and faults do not depend on its content.
+ * The interface between the gossip engine and replicated data. To gossip a new kind of payload,
+ * implement `Replica`. The engine, transports and fault injection treat payloads as opaque.
  *
  * @module
  */
 import type { MessageId, Origin, RobotId } from "./ids.ts";
 
 /**
- * What {@linkcode Replica.merge} did with an update. All are expected outcomes.
- *
- * @typeParam Update Replies that are sent back at once.
+ * Result of {@linkcode Replica.merge}. @typeParam Update Type of the replies, which are sent back
+ * immediately.
  */
 export type MergeOutcome<Update = never> =
-  /** `items` were new. */
+  /** The update added `items` new items. */
   | { readonly kind: "applied"; readonly items: number; readonly replies?: readonly Update[] }
-  /** Nothing was new. */
+  /** The update contained nothing new. */
   | { readonly kind: "known"; readonly replies?: readonly Update[] }
-  /** It cannot be applied yet, because an earlier update is missing. State is unchanged. */
+  /** The update depends on a missing earlier update. The state is unchanged. */
   | { readonly kind: "gap" }
-  /** It is invalid: no correct peer sends it. State is unchanged. */
+  /** The update is invalid. The state is unchanged. */
   | { readonly kind: "refused"; readonly reason: string };
 
+/** A replica's progress toward the complete state. */
 export interface Progress {
+  /** Number of items stored. */
   readonly known: number;
-  /** `undefined` when the total is unknown. */
+  /** Expected number of items, or `undefined` if unknown. */
   readonly total?: number;
 }
 
 /**
- * The state of one robot, and how to find out what another replica lacks. Updates from outside change it
- * only through {@linkcode merge}, which is monotonic, idempotent and independent of order.
- *
- * @typeParam Summary A short description of a state, from which a peer can tell what is missing.
- * @typeParam Update Entries for a peer that lacks them.
+ * One robot's copy of the replicated state. Remote updates are applied only through
+ * {@linkcode merge}, which must be monotonic, idempotent and commutative. @typeParam Summary
+ * Compact description of a state, from which a peer computes what is missing. @typeParam Update
+ * Items sent to a peer that lacks them.
  */
 export interface Replica<Summary, Update> {
-  /** The summary of the state now: later merges do not change it. */
+  /** Returns a summary of the current state that later merges do not modify. */
   summarize(): Summary;
   /**
-   * What this replica holds and `theirs` lacks, as much as fits into one message; `undefined` when
-   * nothing is missing.
+   * Returns up to one message's worth of items that `remote` lacks, or `undefined` if it lacks
+   * none.
    */
-  missing(theirs: Summary): Update | undefined;
-  /** Whether this replica lacks something that `theirs` has. */
-  lacks(theirs: Summary): boolean;
+  missing(remote: Summary): Update | undefined;
+  /** Returns whether `remote` has items that this replica lacks. */
+  lacks(remote: Summary): boolean;
   /**
-   * For replicas with sync sessions: the first messages to `peer`, in place of a summary. The outcome of
-   * {@linkcode merge} has the replies.
+   * Returns the messages that open a sync session with `peer`. If implemented, this replaces the
+   * summary exchange, and {@linkcode merge} returns the replies.
    */
   begin?(peer: RobotId, nowMs: number): readonly Update[];
   /**
-   * Joins `update` into the state: all of it, or nothing if it breaks an invariant.
+   * Atomically joins `update` into the state.
    *
-   * @throws InvariantViolation when the update contradicts what is known.
+   * @param source The message that carried the update.
+   * @param nowMs Local time in milliseconds.
+   * @throws InvariantViolation if the update conflicts with the stored state.
    */
   merge(update: Update, source: Origin, nowMs: number): MergeOutcome<Update>;
+  /** Returns the stored and expected item counts. */
   progress(): Progress;
 }
 
-/** Encodes summaries and updates. `decode…` returns `undefined` for malformed bytes. */
+/** Serializer for a replica's summaries and updates. */
 export interface ReplicaCodec<Summary, Update> {
+  /** Encodes a summary. */
   encodeSummary(summary: Summary): Uint8Array;
+  /** Decodes a summary. Returns `undefined` for malformed input. */
   decodeSummary(bytes: Uint8Array): Summary | undefined;
+  /** Encodes an update. */
   encodeUpdate(update: Update): Uint8Array;
+  /** Decodes an update. Returns `undefined` for malformed input. */
   decodeUpdate(bytes: Uint8Array): Update | undefined;
 }
 
-/** Which invariant was broken, where, and by which message. */
+/** Details of an invariant violation and the message that caused it. */
 export interface ViolationEvidence {
   readonly what: string;
   readonly robot: RobotId;
@@ -77,13 +84,17 @@ export interface ViolationEvidence {
 }
 
 /**
- * State is corrupt: the only error that `merge` throws. The driver saves the evidence and ends the
- * process, and a supervisor restarts the robot.
+ * Indicates corrupt state, and is the only error that `merge` throws. The driver saves the evidence
+ * and exits, and a supervisor restarts the robot.
  */
 export class InvariantViolation extends Error {
   override readonly name = "InvariantViolation";
+  /** Stable identifier of this error. */
+  readonly code = "ERR_INVARIANT_VIOLATION";
+  /** The conflicting values and their source. */
   readonly evidence: ViolationEvidence;
 
+  /** Creates an error whose message summarizes `evidence`. */
   constructor(evidence: ViolationEvidence) {
     super(
       `${evidence.what}: robot ${evidence.robot}, index ${evidence.index}, message ${evidence.messageId}`,

@@ -1,8 +1,8 @@
 /**
- * The gossip engine: one robot as a state machine. Inputs are ticks and messages, outputs are calls of
- * effects. It has no clock, randomness or I/O of its own, so the same inputs give the same effects.
+ * The gossip engine: one robot as a deterministic state machine. Its inputs are ticks and messages,
+ * and its outputs are calls to `Effects`.
  *
- * The exchange (Demers et al. 1987, "Epidemic Algorithms for Replicated Database Maintenance"):
+ * Exchange modes:
  *
  * ```text
  * push-pull   A --summary--> B   B --update, summary if B lacks something--> A   A --update--> B
@@ -10,15 +10,16 @@
  * push        A --summary--> B   B --summary if B lacks something--> A           A --update--> B
  * ```
  *
- * A replica with sync sessions has no summaries: it provides the first messages and the replies itself,
- * and updates go both ways until the two are equal.
+ * A replica with sync sessions does not use summaries. It supplies the opening messages and replies
+ * itself, and updates flow both ways until the states are equal.
  *
- * Every message may be lost, duplicated, late or reordered; the next tick begins again.
+ * Any message may be dropped, duplicated, delayed or reordered. The next tick starts a new
+ * exchange.
  *
  * @module
  */
 import type { RobotId } from "./ids.ts";
-import { afterReceiving, LAMPORT_START, stamped } from "./lamport.ts";
+import { afterReceiving, LAMPORT_START, tickLamport } from "./lamport.ts";
 import type { Draft, Message } from "./message.ts";
 import { samplePeers } from "./peer_sampling.ts";
 import { Quiescence } from "./quiescence.ts";
@@ -26,76 +27,95 @@ import { type Random, randomBelow } from "./random.ts";
 import type { Replica } from "./replica.ts";
 import { Roster } from "./roster.ts";
 
-/** Which side of an exchange receives updates: the peer, this robot, or both. */
+/**
+ * Direction of updates in an exchange: to the peer (`push`), to the initiator (`pull`), or both.
+ */
 export type Exchange = "push" | "pull" | "push-pull";
 
 export const EXCHANGES: readonly Exchange[] = ["push-pull", "pull", "push"];
 
+/** Options for {@linkcode Robot}. */
 export interface RobotOptions<Summary, Update> {
+  /** Name of the robot. */
   readonly id: RobotId;
-  /** The number of this incarnation, from 1: makes message ids unique for ever. */
+  /** Generation number, starting at 1. Must change on every restart to keep message IDs unique. */
   readonly generation: number;
+  /** The state to gossip. */
   readonly replica: Replica<Summary, Update>;
-  /** @default "push-pull" */
+  /** Direction of updates. @default "push-pull" */
   readonly exchange?: Exchange;
-  /** Peers to gossip with at each tick. @default 1 */
+  /** Number of peers contacted per tick. @default 1 */
   readonly fanout?: number;
-  /** How long a complete robot must receive nothing new before it is done. */
+  /** Milliseconds without new items after which a converged robot is done. */
   readonly quietMs: number;
-  /** When this incarnation begins, milliseconds. */
+  /** Start time in milliseconds. */
   readonly nowMs: number;
 }
 
-/** For observers; the protocol does not depend on events. */
+/** An event for monitoring. The protocol does not depend on events. */
 export type RobotEvent =
-  /** `items` were new in a message of `peer`. */
+  /** A message from `peer` added `items` new items. */
   | { readonly kind: "merged"; readonly items: number; readonly peer: RobotId }
-  /** The replica is complete. Once per incarnation. */
+  /** The replica is complete. Emitted once per generation. */
   | { readonly kind: "converged" }
-  /** The replica is complete and the quiet period has passed. Once per incarnation. */
+  /** The replica is complete and the quiet period has elapsed. Emitted once per generation. */
   | { readonly kind: "quiescent" };
 
-/** Performs the outputs of a robot in the order of the calls. Must not call the robot. */
+/**
+ * Handlers for a robot's outputs. They must take effect in call order and must not call back into
+ * the robot.
+ */
 export interface Effects<Summary, Update> {
-  /** The robot writes each message that it sends into this object. */
+  /** Reusable object that the robot fills in for each outgoing message. */
   readonly draft: Draft<Summary, Update>;
   /**
    * Sends `message` to `to`.
    *
-   * @param message The draft, which the next message overwrites: copy what is needed after the call.
-   * @param position The position of `to` in the roster.
+   * @param message The shared draft. The next send overwrites it, so copy any fields needed later.
+   * @param position Index of `to` in the roster.
    */
   send(to: RobotId, message: Message<Summary, Update>, position: number): void;
+  /** Reports a monitoring event. */
   event(event: RobotEvent): void;
-  /** The robot is done and may claim to be the winner. It still answers others. Once per incarnation. */
+  /**
+   * Called once per generation when the robot is done and may claim the win. The robot keeps
+   * responding to peers.
+   */
   done(): void;
 }
 
 const NO_PEERS = new Roster([]);
 
-/** Numbers that {@linkcode Robot.suspend} writes. */
+/** Number of array elements that {@linkcode Robot.suspend} writes. */
 export const SUSPENDED_NUMBERS = 4;
 
-/** One number holds the incarnation and two flags. */
+/** The generation and two flags are packed into one number. */
 const CONVERGED_FLAG = 1;
 const DONE_FLAG = 2;
 const GENERATION_UNIT = 4;
 
+/**
+ * An anti-entropy gossip node (Demers et al. 1987, "Epidemic Algorithms for Replicated Database
+ * Maintenance"). The caller supplies time, randomness and I/O, so equal inputs produce equal
+ * effects.
+ */
 export class Robot<Summary, Update> {
   #id: RobotId;
   #generation: number;
+  /** The state being gossiped. */
   readonly replica: Replica<Summary, Update>;
   readonly #exchange: Exchange;
   readonly #fanout: number;
   readonly #quiescence: Quiescence;
   #roster = NO_PEERS;
-  /** Its own position in the roster; -1 while it is not in there. */
+  /** This robot's index in the roster, or -1 if it is not listed. */
   #position = -1;
   #seq = 0;
   #lamport = LAMPORT_START;
   #converged = false;
   #done = false;
 
+  /** Creates a robot with no peers. Call {@linkcode setPeers} to add them. */
   constructor(options: RobotOptions<Summary, Update>) {
     this.#id = options.id;
     this.#generation = options.generation;
@@ -105,35 +125,45 @@ export class Robot<Summary, Update> {
     this.#quiescence = new Quiescence(options.quietMs, options.nowMs);
   }
 
+  /** Name of the robot. */
   get id(): RobotId {
     return this.#id;
   }
 
+  /** Generation number included in outgoing messages. */
   get generation(): number {
     return this.#generation;
   }
 
+  /** Current Lamport timestamp. */
   get lamport(): number {
     return this.#lamport;
   }
 
+  /** Whether the replica has all expected items. Always false if the total is unknown. */
   get complete(): boolean {
     const { known, total } = this.replica.progress();
     return known === total;
   }
 
   /**
-   * Sets the robots to gossip with; this one is skipped. Unknown senders get no answer, because with
-   * forged names one could make the robot send messages to anyone.
+   * Sets the peers to gossip with, ignoring this robot's own entry. Senders outside the roster get
+   * no reply, so a forged sender name cannot direct traffic at arbitrary targets.
    */
   setPeers(roster: Roster): void {
     this.#roster = roster;
     this.#position = roster.positionOf(this.#id);
   }
 
-  /** Call once per gossip period: begins an exchange with `fanout` random peers. */
+  /**
+   * Starts an exchange with `fanout` random peers. Call once per gossip period.
+   *
+   * @param nowMs Current time in milliseconds.
+   * @param random Generator used to select peers.
+   * @param effects Receives the outgoing messages and events.
+   */
   tick(nowMs: number, random: Random, effects: Effects<Summary, Update>): void {
-    this.#noteConvergence(effects);
+    this.#checkConvergence(effects);
     if (this.#converged && !this.#done && this.#quiescence.reached(nowMs)) {
       this.#done = true;
       effects.event(QUIESCENT);
@@ -150,11 +180,13 @@ export class Robot<Summary, Update> {
   }
 
   /**
-   * Processes one message: merges its update and answers its summary.
+   * Merges a message's update and responds to its summary.
    *
-   * @param sender The position of the sender in the roster, if the caller knows it: saves a lookup.
-   * @returns Why the update was refused; nothing of it was merged. Undefined when all is well.
-   * @throws InvariantViolation when the update contradicts what is known; the state is unchanged.
+   * @param nowMs Current time in milliseconds.
+   * @param sender The sender's roster index, if known, to save a lookup.
+   * @returns The reason the update was refused, or `undefined` if it was not.
+   * @throws InvariantViolation if the update conflicts with the stored state, which is left
+   *   unchanged.
    */
   receive(
     message: Message<Summary, Update>,
@@ -167,20 +199,20 @@ export class Robot<Summary, Update> {
     if (message.update !== undefined) {
       const outcome = this.replica.merge(message.update, message, nowMs);
       if (outcome.kind === "applied") {
-        this.#quiescence.news(nowMs);
+        this.#quiescence.recordUpdate(nowMs);
         effects.event({ kind: "merged", items: outcome.items, peer: message.from });
-        this.#noteConvergence(effects);
+        this.#checkConvergence(effects);
       }
       if (outcome.kind === "refused") refusal = outcome.reason;
       else if ("replies" in outcome && outcome.replies !== undefined) {
         this.#reply(message, outcome.replies, effects, sender);
       }
     }
-    if (message.summary !== undefined) this.#answer(message, message.summary, effects, sender);
+    if (message.summary !== undefined) this.#respond(message, message.summary, effects, sender);
     return refusal;
   }
 
-  /** Begins an exchange. `peer` is a position in the roster without this robot. */
+  /** Starts an exchange. `peer` is an index into the roster with this robot excluded. */
   #beginExchange(peer: number, nowMs: number, effects: Effects<Summary, Update>): void {
     const to = this.#position < 0 || peer < this.#position ? peer : peer + 1;
     if (this.replica.begin !== undefined) {
@@ -196,18 +228,21 @@ export class Robot<Summary, Update> {
   }
 
   /**
-   * Writes the state of this robot, except its replica, into `memory` from `at` on. So a simulation needs
-   * one object and a few numbers for each of a million robots.
+   * Saves this robot's state, excluding its replica, as four numbers in `memory` at offset `at`.
+   * This lets a simulation run a million robots with one `Robot` object.
    */
   suspend(memory: Float64Array, at: number): void {
     const flags = (this.#converged ? CONVERGED_FLAG : 0) + (this.#done ? DONE_FLAG : 0);
     memory[at] = this.#generation * GENERATION_UNIT + flags;
     memory[at + 1] = this.#seq;
     memory[at + 2] = this.#lamport;
-    memory[at + 3] = this.#quiescence.lastNewsMs;
+    memory[at + 3] = this.#quiescence.lastUpdateMs;
   }
 
-  /** Becomes the robot at `position` of the roster, from what {@linkcode suspend} wrote. */
+  /**
+   * Restores the state that {@linkcode suspend} saved at offset `at`, taking the ID at roster index
+   * `position`.
+   */
   resume(position: number, memory: Float64Array, at: number): void {
     this.#id = this.#roster.at(position);
     this.#position = position;
@@ -215,42 +250,42 @@ export class Robot<Summary, Update> {
     this.#generation = (memory[at]! - flags) / GENERATION_UNIT;
     this.#seq = memory[at + 1]!;
     this.#lamport = memory[at + 2]!;
-    this.#quiescence.news(memory[at + 3]!);
+    this.#quiescence.recordUpdate(memory[at + 3]!);
     this.#converged = (flags & CONVERGED_FLAG) !== 0;
     this.#done = (flags & DONE_FLAG) !== 0;
   }
 
-  /** Sends replies of a sync session. */
+  /** Sends a sync session's replies. */
   #reply(
     message: Message<Summary, Update>,
     replies: readonly Update[],
     effects: Effects<Summary, Update>,
     sender: number | undefined,
   ): void {
-    const to = this.#addressee(message.from, sender);
+    const to = this.#recipient(message.from, sender);
     if (to < 0) return;
     for (const update of replies) this.#send(to, false, false, undefined, update, effects);
   }
 
-  /** The position of `from` in the roster; -1 if it is unknown or this robot. */
-  #addressee(from: RobotId, position: number | undefined): number {
+  /** Returns the roster index of `from`, or -1 if the sender is unknown or is this robot. */
+  #recipient(from: RobotId, position: number | undefined): number {
     const to = position ?? this.#roster.positionOf(from);
     return to === this.#position ? -1 : to;
   }
 
-  #answer(
+  #respond(
     message: Message<Summary, Update>,
-    theirs: Summary,
+    remote: Summary,
     effects: Effects<Summary, Update>,
     sender: number | undefined,
   ): void {
-    const to = this.#addressee(message.from, sender);
+    const to = this.#recipient(message.from, sender);
     if (to < 0) return;
-    const update = message.wantsUpdate ? this.replica.missing(theirs) : undefined;
-    const asks = message.offersUpdate && this.replica.lacks(theirs);
-    if (update === undefined && !asks) return;
-    const summary = asks ? this.replica.summarize() : undefined;
-    this.#send(to, asks, false, summary, update, effects);
+    const update = message.wantsUpdate ? this.replica.missing(remote) : undefined;
+    const needsUpdate = message.offersUpdate && this.replica.lacks(remote);
+    if (update === undefined && !needsUpdate) return;
+    const summary = needsUpdate ? this.replica.summarize() : undefined;
+    this.#send(to, needsUpdate, false, summary, update, effects);
   }
 
   #send(
@@ -265,7 +300,7 @@ export class Robot<Summary, Update> {
     draft.from = this.#id;
     draft.generation = this.#generation;
     draft.seq = this.#seq += 1;
-    draft.lamport = this.#lamport = stamped(this.#lamport);
+    draft.lamport = this.#lamport = tickLamport(this.#lamport);
     draft.wantsUpdate = wantsUpdate;
     draft.offersUpdate = offersUpdate;
     draft.summary = summary;
@@ -273,7 +308,7 @@ export class Robot<Summary, Update> {
     effects.send(this.#roster.at(to), draft, to);
   }
 
-  #noteConvergence(effects: Effects<Summary, Update>): void {
+  #checkConvergence(effects: Effects<Summary, Update>): void {
     if (this.#converged || !this.complete) return;
     this.#converged = true;
     effects.event(CONVERGED);

@@ -1,6 +1,6 @@
 /**
- * A replica of any data type of crdt/, reconciled by any strategy of reconcile/. Its updates are messages
- * of sync sessions, which the engine and the wire format do not interpret.
+ * Connects CRDTs and reconciliation strategies to the gossip engine. Updates are sync session
+ * messages, which the engine and the wire format treat as opaque.
  *
  * @module
  */
@@ -10,22 +10,32 @@ import { Reconcilable } from "../reconcile/reconcilable.ts";
 import type { Origin, RobotId } from "./ids.ts";
 import type { MergeOutcome, Progress, Replica, ReplicaCodec } from "./replica.ts";
 
+/** A `Replica` that synchronizes any CRDT using any reconciliation strategy. */
 export class StateReplica<State extends Entries> implements Replica<undefined, Uint8Array> {
+  /** The replicated CRDT. */
   readonly state: State;
+  /** Per-peer sync sessions. */
   readonly sessions: SyncSessions;
   protected readonly reconcilable: Reconcilable;
 
-  /** @throws RangeError when the strategy cannot reconcile this type. */
+  /**
+   * Wraps `state`, which must have no other watcher.
+   *
+   * @throws InvalidValueError if an option is invalid or the strategy does not support the data
+   *   type.
+   */
   constructor(state: State, options: SyncOptions) {
     this.state = state;
     this.reconcilable = new Reconcilable(state);
     this.sessions = new SyncSessions(this.reconcilable, options);
   }
 
+  /** Returns the messages that open an exchange with `peer`. */
   begin(peer: RobotId, nowMs: number): readonly Uint8Array[] {
     return this.sessions.begin(peer, nowMs);
   }
 
+  /** Processes a sync message from `source` and returns the outcome with any replies. */
   merge(update: Uint8Array, source: Origin, nowMs: number): MergeOutcome<Uint8Array> {
     const result = this.sessions.receive(source.from, update, nowMs);
     if (result.kind === "refused") return { kind: "refused", reason: result.reason };
@@ -33,26 +43,31 @@ export class StateReplica<State extends Entries> implements Replica<undefined, U
     return items > 0 ? { kind: "applied", items, replies } : { kind: "known", replies };
   }
 
-  /** Sync sessions replace summaries. */
+  /** Always returns `undefined`, because sync sessions replace summaries. */
   summarize(): undefined {
     return undefined;
   }
 
+  /** Always returns `undefined`, because sync sessions replace summaries. */
   missing(): undefined {
     return undefined;
   }
 
+  /** Always returns false, because sync sessions replace summaries. */
   lacks(): boolean {
     return false;
   }
 
-  /** Entries held; the total is unknown. */
+  /** Returns the entry count. The total is unknown. */
   progress(): Progress {
     return { known: this.state.size };
   }
 }
 
-/** Messages of sync sessions are bytes already. They share memory with the transport: sessions copy. */
+/**
+ * Pass-through codec for {@linkcode StateReplica}. Decoded updates share memory with the
+ * transport's buffer; sessions copy what they retain.
+ */
 export const SYNC_CODEC: ReplicaCodec<undefined, Uint8Array> = {
   encodeSummary: () => new Uint8Array(0),
   decodeSummary: () => undefined,

@@ -1,31 +1,31 @@
 /**
- * Reconciliation by bitset: a replica sends which items it holds, and the receiver sends back the missing
- * ones. One round trip; the bitset costs one bit per item.
+ * Bitset reconciliation: a replica sends a bitmap of its items, and the peer replies with the
+ * missing items. Costs one round trip and one bit per item.
  *
  * @module
  */
 import type { Bitset } from "../crdt/bitset.ts";
 
 /**
- * Picks from the items that `mine` has and `theirs` lacks, ascending, until the next one would take
- * the sum of `bytesOf` above `bytesMax`. At least one item is picked if any is missing; the rest
- * follows in later exchanges.
+ * Selects items that are in `local` but not in `remote`, in index order, up to `bytesMax` in total.
+ * Always selects at least one missing item; the rest follow in later exchanges. Runs in O(size / 32
+ * + selected).
  *
- * @param bytesOf Encoded bytes of the item at an index.
- * @returns Indexes; empty when nothing is missing. O(size / 32 + picked).
+ * @param bytesOf Returns the encoded size of the item at an index.
+ * @returns The selected indexes, empty if nothing is missing.
  */
 export function pickMissing(
-  mine: Bitset,
-  theirs: Bitset,
+  local: Bitset,
+  remote: Bitset,
   bytesMax: number,
   bytesOf: (index: number) => number,
 ): number[] {
   const picked: number[] = [];
   let bytes = 0;
   for (
-    let index = mine.nextBeyond(theirs, 0);
+    let index = local.nextBeyond(remote, 0);
     index >= 0;
-    index = mine.nextBeyond(theirs, index + 1)
+    index = local.nextBeyond(remote, index + 1)
   ) {
     bytes += bytesOf(index);
     if (picked.length > 0 && bytes > bytesMax) break;

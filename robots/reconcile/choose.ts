@@ -1,55 +1,58 @@
 /**
- * Estimates which strategy needs the fewest bytes, before anything was compared.
+ * Cost model that predicts which reconciliation strategy will send the fewest bytes.
  *
  * @module
  */
 import type { StrategyName } from "./strategy.ts";
 
-export interface Prospect {
-  /** Entries here and there. */
-  readonly mine: number;
-  readonly theirs: number;
-  /** Mean bytes of an entry. */
+export interface CostInputs {
+  /** Local and remote entry counts. */
+  readonly local: number;
+  readonly remote: number;
+  /** Mean encoded size of an entry. */
   readonly entryBytes: number;
   /** Estimated number of entries that only one state has. */
   readonly expected: number;
-  /** How many origins number the updates; `undefined` for types that do not number them. */
+  /** Number of origins in the version vector, or `undefined` for unversioned types. */
   readonly origins: number | undefined;
 }
 
-export interface Choice {
+/** A strategy selected by `auto`, with its estimated cost. */
+export interface StrategyChoice {
+  /** Name of the selected strategy. */
   readonly strategy: StrategyName;
-  /** Estimated bytes, without the missing entries. */
+  /** Estimated overhead in bytes, excluding the missing entries themselves. */
   readonly bytes: number;
-  /** Why it was chosen, as text. */
-  readonly why: string;
+  /** Human-readable explanation of the choice. */
+  readonly reason: string;
 }
 
-/** Above this many entries the symbols of riblt take seconds and gigabytes to prepare. */
+/** Above this many entries, computing RIBLT symbols takes seconds and gigabytes of memory. */
 export const RIBLT_ENTRIES_MAX = 10_000_000;
 
-/** The cost of a message besides its content: the envelope, and sending it. */
+/** Fixed cost per message, covering the envelope and transport overhead. */
 const MESSAGE_BYTES = 64;
-/** Messages of a complete exchange, without those that carry the missing entries. */
+/** Messages per exchange, excluding those that carry the missing entries. */
 const MESSAGES = { full_state: 1, digest: 3, delta: 2, riblt: 3, range_based: 8 };
 
-/** riblt cannot decode more differences than this (coded_symbols.ts). */
-export const RIBLT_DIFFERENCES_MAX = 1_000_000;
+/** Maximum number of differences that RIBLT can decode (coded_symbols.ts). */
+const RIBLT_DIFFERENCES_MAX = 1_000_000;
 
 /**
- * Tried next when the best strategy has changed nothing: they compare ids, so they find every difference.
- * full_state and digest do, too, but cost too much if messages were merely lost.
+ * Fallbacks for when the cheapest strategy makes no progress. They compare IDs and therefore find
+ * every difference. So do full_state and digest, but those are too expensive if the cause was only
+ * message loss.
  */
 const BY_IDS: readonly StrategyName[] = ["riblt", "range_based"];
 
-/** The size of an origin in a version vector: a short name and a number. */
+/** Typical size of a version vector entry: a short name and a varint. */
 const ORIGIN_BYTES = 8;
-/** An opening with sketch; then symbols, and half an id to ask for what is missing. */
+/** RIBLT cost: an opening message with a sketch, then symbols and half an ID per difference. */
 const RIBLT_OPENING_BYTES = 110;
 const RIBLT_BYTES_EACH = 20;
-/** Fingerprints of ranges down to a few ids: measured, docs/reconciliation.md. */
+/** Range fingerprint bytes per difference, as measured in docs/reconciliation.md. */
 const RANGE_BYTES_EACH = 300;
-/** A truncated id. */
+/** Size of a truncated ID. */
 const DIGEST_BYTES_EACH = 5;
 
 type Cost = [strategy: keyof typeof MESSAGES, bytes: number, what: string];
@@ -65,18 +68,18 @@ function cheapest(costs: readonly Cost[]): Cost {
 const NONE: ReadonlySet<StrategyName> = new Set();
 
 /**
- * Chooses the strategy with the fewest bytes.
+ * Chooses the strategy with the lowest estimated cost in bytes.
  *
- * @param without Strategies that were tried and have changed nothing.
+ * @param excluded Strategies already tried without progress.
  */
 export function chooseStrategy(
-  prospect: Prospect,
-  without: ReadonlySet<StrategyName> = NONE,
-): Choice {
-  const { mine, theirs, entryBytes, origins } = prospect;
-  const expected = Math.max(prospect.expected, Math.abs(mine - theirs));
-  const all = mine + theirs;
-  const larger = Math.max(mine, theirs);
+  inputs: CostInputs,
+  excluded: ReadonlySet<StrategyName> = NONE,
+): StrategyChoice {
+  const { local, remote, entryBytes, origins } = inputs;
+  const expected = Math.max(inputs.expected, Math.abs(local - remote));
+  const all = local + remote;
+  const larger = Math.max(local, remote);
   const costs: Cost[] = [
     ["full_state", Math.max(0, all - expected) * (entryBytes + 1), `all ${all} entries`],
     ["digest", larger * DIGEST_BYTES_EACH, `${larger} ids`],
@@ -89,10 +92,14 @@ export function chooseStrategy(
     costs.push(["riblt", bytes, `symbols for about ${expected} differences`]);
   }
   costs.push(["range_based", expected * RANGE_BYTES_EACH, `ranges of ${larger} ids`]);
-  const least = cheapest(costs);
-  const others = costs.filter(([name]) => BY_IDS.includes(name) && !without.has(name));
-  const best = without.has(least[0]) && others.length > 0 ? cheapest(others) : least;
-  const [strategy, , what] = best;
+  const lowest = cheapest(costs);
+  const others = costs.filter(([name]) => BY_IDS.includes(name) && !excluded.has(name));
+  const best = excluded.has(lowest[0]) && others.length > 0 ? cheapest(others) : lowest;
+  const [strategy, , description] = best;
   const bytes = Math.round(bytesOf(best));
-  return { strategy, bytes, why: `${strategy}: ${what} take about ${bytes} bytes, the least` };
+  return {
+    strategy,
+    bytes,
+    reason: `${strategy}: ${description} (lowest estimated cost: ${bytes} bytes)`,
+  };
 }

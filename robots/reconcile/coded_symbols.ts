@@ -1,11 +1,11 @@
 /**
- * The coded symbols of a state, a sequence without an end: symbol i is the exclusive or of the ids that
- * are mapped to i, and of their checksums. Symbols are linear: those of two states, joined by exclusive
- * or, are the symbols of what only one of them holds.
+ * The unbounded sequence of RIBLT coded symbols for a state. Symbol i is the XOR of the IDs mapped
+ * to index i and of their checksums. The code is linear: XORing the symbols of two states gives the
+ * symbols of their symmetric difference.
  *
- * Symbols are built on first use and then kept up to date, at O(log symbols) for each change, so the next
- * exchange need not build them. They take 12 bytes each, at most {@linkcode SYMBOLS_MAX}, and 8 bytes for
- * each entry: the position of its walk, from which further symbols are built.
+ * Symbols are computed lazily and then maintained incrementally, in O(log symbols) per change. They
+ * use 12 bytes each, up to {@linkcode SYMBOLS_MAX} symbols. Each entry uses another 8 bytes for its
+ * position in the index walk (symbol_mapping.ts), so that the sequence can be extended.
  *
  * @module
  */
@@ -13,20 +13,20 @@ import type { ByteWriter } from "../crdt/bytes.ts";
 import type { EntryIndex, SlotWatcher } from "./entry_index.ts";
 import { checksum, CHECKSUM_BYTES, symbolAfter } from "./symbol_mapping.ts";
 
-/** Bytes of a symbol on the wire: id and checksum. */
+/** Encoded size of a symbol: an ID and a checksum. */
 export const SYMBOL_BYTES = 8 + CHECKSUM_BYTES;
 
 /**
- * Most symbols of one state: 21 MB on the wire, enough for one and a half million differences. Beyond
- * that it is cheaper to send everything.
+ * Maximum symbols per state: 21 MB on the wire, enough for 1.5 million differences. Beyond that,
+ * sending the full state is cheaper.
  */
 export const SYMBOLS_MAX = 2 ** 21;
 
-/** The position of an empty slot's walk, and of one that has passed the last possible symbol. */
-const BEYOND = 0xffff_ffff;
+/** Sentinel walk position for empty slots and for walks past the last possible symbol. */
+const PAST_END = 0xffff_ffff;
 
 export interface SymbolColumns {
-  /** Upper and lower halves of the ids, joined. */
+  /** XOR of the upper halves of the IDs in each symbol. */
   readonly high: Int32Array;
   readonly low: Int32Array;
   readonly check: Int32Array;
@@ -35,16 +35,16 @@ export interface SymbolColumns {
 export class CodedSymbols implements SlotWatcher {
   readonly #index: EntryIndex;
   #symbols = emptySymbols(0);
-  /** Symbols that are there; the columns may be longer. */
+  /** Number of symbols computed so far. The columns may have spare capacity. */
   #end = 0;
-  /** By slot: the first index at or above the end, and the state of the walk there. */
+  /** Per slot: the next symbol index at or above `#end`, and the walk state at that index. */
   #next = new Uint32Array(0);
   #walk = new Int32Array(0);
 
-  /** Follows the changes of `index` from now on. */
+  /** Subscribes to changes in `index`. */
   constructor(index: EntryIndex) {
     this.#index = index;
-    index.follow(this);
+    index.subscribe(this);
   }
 
   get end(): number {
@@ -52,16 +52,16 @@ export class CodedSymbols implements SlotWatcher {
   }
 
   /**
-   * The symbols below `to`, at least. A live view: read only, and anew after every change.
+   * Returns at least the first `to` symbols as a read-only view that any change invalidates.
    *
    * @param to At most {@linkcode SYMBOLS_MAX}.
    */
   below(to: number): SymbolColumns {
-    if (to > this.#end) this.#produce(to);
+    if (to > this.#end) this.#extend(to);
     return this.#symbols;
   }
 
-  /** Appends the symbols from `from` up to, but not including, `to`. */
+  /** Appends the symbols in the range [from, to). */
   write(writer: ByteWriter, from: number, to: number): void {
     const { high, low, check } = this.below(to);
     for (let i = from; i < to; i++)
@@ -71,39 +71,39 @@ export class CodedSymbols implements SlotWatcher {
   filled(slot: number): void {
     if (this.#end === 0) return;
     this.#reserveSlots();
-    this.#enter(slot);
+    this.#toggle(slot);
   }
 
   emptied(slot: number): void {
     if (this.#end === 0) return;
-    // A second exclusive or removes the id.
-    this.#enter(slot);
-    this.#next[slot] = BEYOND;
+    // XORing the ID in a second time removes it.
+    this.#toggle(slot);
+    this.#next[slot] = PAST_END;
   }
 
-  #enter(slot: number): void {
+  #toggle(slot: number): void {
     this.#next[slot] = 0;
     this.#walk[slot] = this.#index.low[slot]!;
     this.#advance(slot, slot + 1);
   }
 
-  #produce(to: number): void {
-    // At least an eighth more, because every call examines all walks.
+  #extend(to: number): void {
+    // Grow by at least an eighth, because every extension scans all slots.
     const end = Math.min(SYMBOLS_MAX, Math.max(to, Math.ceil(this.#end * 1.125)));
-    this.#symbols = enlargedSymbols(this.#symbols, this.#end, end);
+    this.#symbols = growSymbols(this.#symbols, this.#end, end);
     const slots = this.#index.slotsEnd;
     if (this.#end === 0) {
       this.#reserveSlots();
       this.#walk.set(this.#index.low.subarray(0, slots));
       for (let slot = 0; slot < slots; slot++) {
-        this.#next[slot] = this.#index.keyAt(slot) === undefined ? BEYOND : 0;
+        this.#next[slot] = this.#index.keyAt(slot) === undefined ? PAST_END : 0;
       }
     }
     this.#end = end;
     this.#advance(0, slots);
   }
 
-  /** Joins the ids in these slots into the symbols from where their walks stand up to the end. */
+  /** Advances the walks of the given slots to `#end`, XORing each ID into the symbols it visits. */
   #advance(fromSlot: number, toSlot: number): void {
     const { high, low, check } = this.#symbols;
     const { high: highs, low: lows } = this.#index;
@@ -125,7 +125,7 @@ export class CodedSymbols implements SlotWatcher {
         walk = (walk + step) | 0;
         at = symbolAfter(at, walk);
       } while (at < end);
-      nexts[slot] = Math.min(at, BEYOND);
+      nexts[slot] = Math.min(at, PAST_END);
       walks[slot] = walk;
     }
   }
@@ -150,12 +150,8 @@ export function emptySymbols(length: number): SymbolColumns {
   };
 }
 
-/** Columns for at least `length` symbols that begin with the first `kept` of `symbols`. */
-export function enlargedSymbols(
-  symbols: SymbolColumns,
-  kept: number,
-  length: number,
-): SymbolColumns {
+/** Returns columns with capacity for `length` symbols, preserving the first `kept` symbols. */
+export function growSymbols(symbols: SymbolColumns, kept: number, length: number): SymbolColumns {
   if (length <= symbols.high.length) return symbols;
   const enlarged = emptySymbols(length);
   enlarged.high.set(symbols.high.subarray(0, kept));

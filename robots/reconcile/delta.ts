@@ -1,162 +1,161 @@
 /**
- * Reconciliation by version vectors: each side says up to which version of each origin it has everything,
- * and is sent exactly what it lacks (scuttlebutt reconciliation: van Renesse, Dumitriu, Gough and Thomas
- * 2008, "Efficient Reconciliation and Flow Control for Anti-Entropy Protocols"). For types that number
- * their updates.
+ * Reconciliation by version vectors: each side sends its vector and receives exactly the entries it
+ * lacks (Scuttlebutt: van Renesse, Dumitriu, Gough and Thomas 2008, "Efficient Reconciliation and
+ * Flow Control for Anti-Entropy Protocols"). Requires a type with versioned updates.
  *
  * ```text
- * open    question                    "what do I lack?", and the other side asks back
- * ask     question                    "what do I lack?"
- * part    claims, entries             (delta_part.ts)
- * last    next, claims, entries       the end of an incomplete answer: "ask again from there"
- * whole   turn, claims, entries       a complete answer about all origins
+ * open      query                      requests missing entries; the peer may send a reverse query
+ * query     query                      requests missing entries
+ * part      claims, entries            part of a response (delta_part.ts)
+ * last      next, claims, entries      ends a truncated response; query again from `next`
+ * complete  query ID, claims, entries  a complete response that covers all origins
  * ```
  *
- * The entries of an origin are sent from the oldest on, so a truncated answer leaves no gap. Lost
- * messages do: a question also names the runs that are held beyond a gap (delta_question.ts), and they
- * are not sent again. After an incomplete answer the side that asked asks again at once, unless it has
- * received nothing new. A vector that is too long for a message is sent in pages; a session remembers the
- * last page, so an interrupted exchange is resumed there.
+ * Each origin's entries are sent oldest first, so truncation leaves no gaps. Message loss does, so
+ * a query also lists the version ranges stored beyond a gap (delta_query.ts) to avoid
+ * retransmitting them. After a truncated response, the requester immediately queries again if it
+ * made progress. A vector that exceeds one message is paginated, and an interrupted exchange
+ * resumes at the last page.
  *
- * ## What counts as seen
+ * ## Seen versions
  *
- * An update that was replaced is not sent, but counts as seen once its replacement is here. The
- * replacement may be an entry of any origin. So a claim alone proves only that this peer need not be
- * asked again for the versions that it covers. A session keeps claims for its peer, outside the state,
- * and leaves these versions out of its questions: so a large difference with many holes gets through
- * piece by piece. Versions are adopted as seen when the peer has answered a question about all origins
- * completely in one message. After a longer answer, or one to a question that this side had asked back,
- * the next exchange begins with such a question. Vectors that need pages are never adopted.
+ * A superseded update is not sent, but counts as seen once its replacement arrives. The replacement
+ * may come from any origin, so a claim alone only proves that this peer has nothing more to send in
+ * the claimed range. The session stores claims per peer, outside the state, and excludes claimed
+ * versions from its queries. A large, fragmented difference can therefore be transferred
+ * incrementally.
  *
- * A claim counts up to the highest version that an entry joined here has mentioned, by its own number or
- * in its clock. Claims beyond that are ignored. They cost one extra request and cannot cause data loss.
+ * Versions are adopted as seen only when a single message completely answers a query for all
+ * origins. After a longer response, or a response to a reverse query, the next exchange starts with
+ * such a query. Paginated vectors are never adopted.
  *
- * A peer that has lost entries needs a new session, because claims are about what it held. In any case
- * claims are dropped after {@linkcode FRUITLESS_MAX} exchanges that brought nothing.
+ * A claim is accepted only up to the highest version that a joined entry references, as its own
+ * version or in its clock. Excess claims are ignored; they cost one extra request and cannot cause
+ * data loss.
+ *
+ * Claims describe what the peer stored, so a peer that loses entries needs a new session. As a
+ * safeguard, claims expire after {@linkcode STALLED_EXCHANGES_MAX} exchanges without progress.
  *
  * ## No digest
  *
- * If neither vector exceeds the other, the exchange ends after one message. Entries can differ under
- * equal vectors. That is harmless while only one side has removed a tombstone that all have seen. If a
- * state counts updates as seen that it has not, version vectors cannot show it: that takes a strategy
- * that compares entries. If states are equal under different vectors, claims make the vectors equal.
+ * If the vectors are equal, the exchange ends after one message, even if the entries differ. This
+ * is harmless when the difference is a stable tombstone that only one side has collected. If a
+ * replica incorrectly marks updates as seen, only a strategy that compares entries can detect it.
+ * If the states are equal but the vectors differ, claims bring the vectors into agreement.
  *
- * Besides the entries an exchange takes some 8 bytes for each origin, 8 more where the other side asks
- * back, 9 where updates were replaced, and a byte or two for each entry.
+ * The overhead is about 8 bytes per origin, plus 8 for a reverse query and 9 if updates were
+ * superseded, and 1 to 2 bytes per entry.
  *
  * @module
  */
+import { InvalidTypeError } from "../errors.ts";
 import type { ByteReader } from "../crdt/bytes.ts";
 import type { Versions } from "../crdt/entries.ts";
-import { isEndedGenerations } from "../crdt/lives.ts";
+import { isEndedGenerations } from "../crdt/generations.ts";
 import {
   exceedsVersions,
   mergeVersions,
   type VersionVector,
   versionOf,
 } from "../crdt/version_vector.ts";
-import { answerTo, lackingFrom } from "./delta_answer.ts";
-import { isShort, readClaims, textBytes, type VersionClaim, writePart } from "./delta_part.ts";
+import { BaseSession } from "./base_session.ts";
+import { buildResponse, findMissingLocally } from "./delta_response.ts";
+import { originFits, readClaims, textBytes, type VersionClaim, writePart } from "./delta_part.ts";
 import {
-  type DeltaQuestion,
-  readQuestion,
+  type DeltaQuery,
+  readQuery,
   type DottedVersionVector,
   writeNamed,
-  writeQuestion,
-} from "./delta_question.ts";
+  writeQuery,
+} from "./delta_query.ts";
 import type { Reconcilable } from "./reconcilable.ts";
-import {
-  type ReceiveResult,
-  type Limits,
-  type SyncSession,
-  STRATEGY_CODES,
-  type Strategy,
-} from "./strategy.ts";
+import { type ReceiveResult, type Limits, STRATEGY_CODES, type Strategy } from "./strategy.ts";
 import {
   HEADER_BYTES,
-  receiveMessage,
   resultOf,
   message,
   OWN_KINDS,
   readEntries,
   refused,
-  replied,
+  accepted,
 } from "./entry_transfer.ts";
-import { Turns } from "./turns.ts";
+import { QueryTracker } from "./query_tracker.ts";
 
 const CODE = STRATEGY_CODES.delta;
 const OPEN = OWN_KINDS;
-const ASK = OWN_KINDS + 1;
+const QUERY = OWN_KINDS + 1;
 const PART = OWN_KINDS + 2;
 const LAST = OWN_KINDS + 3;
-const WHOLE = OWN_KINDS + 4;
+const COMPLETE = OWN_KINDS + 4;
 
 /**
- * Origins for which claims of one peer are kept. With some 100 bytes each, 256 peers take at most 100 MB,
- * and only if entries mention so many origins. Other versions are requested again.
+ * Maximum origins per peer for which claims are stored; versions of other origins are requested
+ * again. At about 100 bytes each, 256 peers use at most 100 MB, and only if entries reference that
+ * many origins.
  */
-const JOINED_MAX = 4096;
+const CLAIMED_ORIGINS_MAX = 4096;
 
 /**
- * Consecutive exchanges that brought nothing before claims are dropped. Even if half of all messages are
- * lost, one in three brings something while something is missing.
+ * Consecutive exchanges without progress after which claims expire. While entries are missing, one
+ * exchange in three makes progress even at 50% message loss.
  */
-const FRUITLESS_MAX = 16;
+const STALLED_EXCHANGES_MAX = 16;
 
 export const delta: Strategy = {
   name: "delta",
-  refuses: ({ entries }) =>
-    entries.versions === undefined ? "its updates have no versions" : undefined,
+  unsupportedReason: ({ entries }) =>
+    entries.versions === undefined ? "the data type has no versioned updates" : undefined,
   createSession(state, limits) {
     const { versions } = state.entries;
     if (versions === undefined) {
-      throw new TypeError("cannot reconcile by delta because the type must number its updates");
+      throw new InvalidTypeError(
+        "cannot reconcile with delta: the data type has no versioned updates",
+      );
     }
     return new DeltaSession(state, versions, limits);
   },
 };
 
-class DeltaSession implements SyncSession {
-  readonly #state: Reconcilable;
+class DeltaSession extends BaseSession {
+  protected override readonly code = CODE;
   readonly #versions: Versions;
-  readonly #limits: Limits;
-  /** For each origin: everything that the peer held up to here has arrived, by its claims. */
-  readonly #joined = new Map<string, number>();
-  readonly #turns = new Turns();
-  /** The vector of the last question if it was about all origins. */
-  #asked: VersionVector | undefined;
-  /** The origin after which the next exchange begins, and that after which the last question began. */
+  /** Per origin, the version up to which the peer claims to have sent everything it stores. */
+  readonly #claimed = new Map<string, number>();
+  readonly #queries = new QueryTracker();
+  /** The vector sent in the last query, if that query covered all origins. */
+  #queriedVector: VersionVector | undefined;
+  /**
+   * Pagination cursors: the origins after which the next exchange starts and the last query
+   * started.
+   */
   #from = "";
-  #askedAfter = "";
-  /** Whether something new has arrived since the last question. */
-  #hasLearned = false;
-  /** Exchanges begun since something new arrived. */
-  #fruitless = 0;
+  #queriedAfter = "";
+  /** Whether new entries or claims have arrived since the last query. */
+  #madeProgress = false;
+  /** Exchanges started since the last progress. */
+  #stalledExchanges = 0;
 
   constructor(state: Reconcilable, versions: Versions, limits: Limits) {
-    this.#state = state;
+    super(state, limits);
     this.#versions = versions;
-    this.#limits = limits;
   }
 
-  begin(): readonly Uint8Array[] {
-    this.#fruitless += 1;
-    if (this.#fruitless > FRUITLESS_MAX) this.#joined.clear();
-    return [this.#question(OPEN, this.#from)];
+  override begin(): readonly Uint8Array[] {
+    this.#stalledExchanges += 1;
+    if (this.#stalledExchanges > STALLED_EXCHANGES_MAX) this.#claimed.clear();
+    return [this.#query(OPEN, this.#from)];
   }
 
-  receive(bytes: Uint8Array, nowMs: number): ReceiveResult {
-    return receiveMessage(this.#state, CODE, bytes, this.#limits, nowMs, (kind, reader) => {
-      if (kind === OPEN || kind === ASK) return this.#receiveQuestion(kind, reader);
-      if (kind === PART) return this.#receivePart(reader, nowMs);
-      if (kind === LAST) return this.#receiveLast(reader, nowMs);
-      return kind === WHOLE ? this.#receiveWhole(reader, nowMs) : refused("malformed");
-    });
+  protected override handle(kind: number, reader: ByteReader, nowMs: number): ReceiveResult {
+    if (kind === OPEN || kind === QUERY) return this.#receiveQuery(kind, reader);
+    if (kind === PART) return this.#receivePart(reader, nowMs);
+    if (kind === LAST) return this.#receiveLast(reader, nowMs);
+    return kind === COMPLETE ? this.#receiveComplete(reader, nowMs) : refused("malformed");
   }
 
-  /** The versions that this peer need not send. */
-  #held(): DottedVersionVector {
-    const vector = mergeVersions(this.#versions.seen(), this.#joined);
+  /** Returns the versions that the peer does not need to send. */
+  #knownVersions(): DottedVersionVector {
+    const vector = mergeVersions(this.#versions.seen(), this.#claimed);
     const beyond = this.#versions
       .beyond()
       .map((run) => ({ ...run, from: Math.max(run.from, versionOf(vector, run.origin) + 1) }))
@@ -164,61 +163,61 @@ class DeltaSession implements SyncSession {
     return { vector, beyond: Map.groupBy(beyond, ({ origin }) => origin) };
   }
 
-  #question(kind: number, after: string): Uint8Array {
+  #query(kind: number, after: string): Uint8Array {
     const writer = message(CODE, kind);
-    const held = this.#held();
-    const isPending = exceedsVersions(held.vector, this.#versions.seen());
-    const bytesMax = this.#limits.messageBytesMax - HEADER_BYTES;
-    const turn = this.#turns.ask();
-    const asked = writeQuestion(writer, turn, held, isPending, after, bytesMax);
-    this.#asked = asked === "all" ? held.vector : undefined;
-    this.#from = asked === "page" ? after : "";
-    this.#askedAfter = after;
-    this.#hasLearned = false;
+    const known = this.#knownVersions();
+    const isPending = exceedsVersions(known.vector, this.#versions.seen());
+    const bytesMax = this.limits.messageBytesMax - HEADER_BYTES;
+    const queryId = this.#queries.start();
+    const scope = writeQuery(writer, queryId, known, isPending, after, bytesMax);
+    this.#queriedVector = scope === "all" ? known.vector : undefined;
+    this.#from = scope === "page" ? after : "";
+    this.#queriedAfter = after;
+    this.#madeProgress = false;
     return writer.finish();
   }
 
-  /** Asks a peer that has seen more of the origins in `lacking`. */
-  #questionBack(held: DottedVersionVector, lacking: readonly string[]): Uint8Array {
-    // What it holds of lives that have ended has no names here.
-    if (lacking.some(isEndedGenerations)) return this.#question(ASK, "");
-    const writer = message(CODE, ASK);
-    writeNamed(writer, held, lacking, this.#limits.messageBytesMax - HEADER_BYTES);
-    this.#askedAfter = "";
-    this.#hasLearned = false;
+  /** Builds a reverse query for the origins in `lacking`, for which the peer is ahead. */
+  #reverseQuery(known: DottedVersionVector, lacking: readonly string[]): Uint8Array {
+    // The names of the peer's ended generations are unknown here, so query all origins.
+    if (lacking.some(isEndedGenerations)) return this.#query(QUERY, "");
+    const writer = message(CODE, QUERY);
+    writeNamed(writer, known, lacking, this.limits.messageBytesMax - HEADER_BYTES);
+    this.#queriedAfter = "";
+    this.#madeProgress = false;
     return writer.finish();
   }
 
-  #receiveQuestion(kind: number, reader: ByteReader): ReceiveResult {
-    const question = readQuestion(reader);
+  #receiveQuery(kind: number, reader: ByteReader): ReceiveResult {
+    const query = readQuery(reader);
     if (!reader.end) return refused("malformed");
-    const { burstMessagesMax } = this.#limits;
-    const held = this.#held();
-    const lacking = kind === OPEN ? lackingFrom(question, held) : [];
-    const answersMax = lacking.length > 0 ? Math.max(1, burstMessagesMax - 1) : burstMessagesMax;
-    const messages = this.#answer(question, answersMax);
+    const { burstMessagesMax } = this.limits;
+    const known = this.#knownVersions();
+    const lacking = kind === OPEN ? findMissingLocally(query, known) : [];
+    const responsesMax = lacking.length > 0 ? Math.max(1, burstMessagesMax - 1) : burstMessagesMax;
+    const messages = this.#respond(query, responsesMax);
     if (lacking.length > 0 && messages.length < burstMessagesMax) {
-      messages.push(this.#questionBack(held, lacking));
+      messages.push(this.#reverseQuery(known, lacking));
     }
-    return replied(messages);
+    return accepted(messages);
   }
 
-  #answer(question: DeltaQuestion, messagesMax: number): Uint8Array[] {
-    const { after, upTo, turn, isAboutAll, isPending } = question;
+  #respond(query: DeltaQuery, messagesMax: number): Uint8Array[] {
+    const { after, upTo, queryId, coversAll, isPending } = query;
     const nextBytes = Math.max(textBytes(after), textBytes(upTo ?? ""));
-    const bytesMax = this.#limits.messageBytesMax - HEADER_BYTES - nextBytes;
-    const { entries } = this.#state;
-    const answer = answerTo(question, entries, this.#versions, bytesMax, messagesMax);
-    const { parts, isCut } = answer;
-    if (isAboutAll && answer.isWhole && parts.length <= 1) {
+    const bytesMax = this.limits.messageBytesMax - HEADER_BYTES - nextBytes;
+    const { entries } = this.state;
+    const response = buildResponse(query, entries, this.#versions, bytesMax, messagesMax);
+    const { parts, isTruncated } = response;
+    if (coversAll && response.isComplete && parts.length <= 1) {
       const [part = { claims: [], entries: [] }] = parts;
       if (part.claims.length > 0 || isPending) {
-        const writer = message(CODE, WHOLE).fixed(turn, 1);
+        const writer = message(CODE, COMPLETE).fixed(queryId, 1);
         writePart(writer, part);
         return [writer.finish()];
       }
     }
-    const next = isCut ? after : upTo;
+    const next = isTruncated ? after : upTo;
     if (next !== undefined && parts.length === 0) parts.push({ claims: [], entries: [] });
     return parts.map((part, i) => {
       const isLast = next !== undefined && i === parts.length - 1;
@@ -228,56 +227,56 @@ class DeltaSession implements SyncSession {
     });
   }
 
-  #receiveWhole(reader: ByteReader, nowMs: number): ReceiveResult {
-    const turn = reader.fixed(1);
-    return this.#receivePart(reader, nowMs, turn);
+  #receiveComplete(reader: ByteReader, nowMs: number): ReceiveResult {
+    const queryId = reader.fixed(1);
+    return this.#receivePart(reader, nowMs, queryId);
   }
 
   #receiveLast(reader: ByteReader, nowMs: number): ReceiveResult {
     const next = reader.text();
     const result = this.#receivePart(reader, nowMs);
-    if (result.kind === "refused" || !isShort(next)) return result;
-    if (!this.#hasLearned && next <= this.#askedAfter) return result;
-    return replied([this.#question(ASK, next)], result.items);
+    if (result.kind === "refused" || !originFits(next)) return result;
+    if (!this.#madeProgress && next <= this.#queriedAfter) return result;
+    return accepted([this.#query(QUERY, next)], result.items);
   }
 
-  /** @param turn The turn of the question, if this is the complete answer. */
-  #receivePart(reader: ByteReader, nowMs: number, turn?: number): ReceiveResult {
+  /** @param queryId ID of the query, if this message is its complete response. */
+  #receivePart(reader: ByteReader, nowMs: number, queryId?: number): ReceiveResult {
     const claims = readClaims(reader);
     const entries = readEntries(reader);
     if (!reader.end) return refused("malformed");
-    const merged = this.#state.merge(entries, nowMs);
+    const merged = this.state.merge(entries, nowMs);
     const result = resultOf(merged);
     if (merged.kind === "malformed" || result.kind === "refused") return result;
-    if (merged.items > 0) this.#learned();
-    // Entries that were not joined must be sent again, so they must not count as seen.
+    if (merged.items > 0) this.#recordProgress();
+    // Rejected entries must be retransmitted, so they must not count as seen.
     if (merged.ahead + merged.contradictions === 0) {
       this.#acceptClaims(claims);
-      if (turn !== undefined) this.#adopt(turn, claims);
+      if (queryId !== undefined) this.#adopt(queryId, claims);
     }
     return result;
   }
 
-  /** Notes the claims that begin where nothing is missing. */
+  /** Stores the claims that are contiguous with the versions already known. */
   #acceptClaims(claims: readonly VersionClaim[]): void {
-    const here = this.#versions.seen();
+    const seen = this.#versions.seen();
     for (const { origin, from, to: claimed } of claims) {
-      // If a claim is true, so is every part of it. No entry mentions the origin that stands for ended lives: a
-      // claim about it counts only with a whole answer.
-      const to = Math.min(claimed, this.#versions.mentionedOf(origin));
-      const joined = versionOf(this.#joined, origin);
-      const version = Math.max(versionOf(here, origin), joined);
+      // Any prefix of a valid claim is valid. No entry references the pseudo-origin for ended
+      // generations, so claims about it take effect only in a complete response.
+      const to = Math.min(claimed, this.#versions.highestReferenced(origin));
+      const previous = versionOf(this.#claimed, origin);
+      const version = Math.max(versionOf(seen, origin), previous);
       if (from > version || to <= version) continue;
-      if (joined === 0 && this.#joined.size >= JOINED_MAX) continue;
-      this.#joined.set(origin, to);
-      this.#learned();
+      if (previous === 0 && this.#claimed.size >= CLAIMED_ORIGINS_MAX) continue;
+      this.#claimed.set(origin, to);
+      this.#recordProgress();
     }
   }
 
-  /** Only what came with these claims was missing: everything that was asked about counts as seen. */
-  #adopt(turn: number, claims: readonly VersionClaim[]): void {
-    if (this.#asked === undefined || !this.#turns.answered(turn)) return;
-    const adopted = new Map(mergeVersions(this.#asked, this.#versions.seen()));
+  /** Marks the queried and claimed versions as seen after a complete response. */
+  #adopt(queryId: number, claims: readonly VersionClaim[]): void {
+    if (this.#queriedVector === undefined || !this.#queries.complete(queryId)) return;
+    const adopted = new Map(mergeVersions(this.#queriedVector, this.#versions.seen()));
     for (const { origin, from, to } of claims) {
       const version = versionOf(adopted, origin);
       if (from <= version && to > version) adopted.set(origin, to);
@@ -285,8 +284,8 @@ class DeltaSession implements SyncSession {
     this.#versions.adopt(adopted);
   }
 
-  #learned(): void {
-    this.#hasLearned = true;
-    this.#fruitless = 0;
+  #recordProgress(): void {
+    this.#madeProgress = true;
+    this.#stalledExchanges = 0;
   }
 }

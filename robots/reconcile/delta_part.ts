@@ -1,14 +1,14 @@
 /**
- * The content of a message of the delta strategy: entries and claims.
+ * Payload of a delta response message: claims and entries.
  *
  * ```text
- * part    claims, each: origin, from, versions that it covers
- *         entries
- * claim   "I have seen all versions above `from` and up to the end. Those that I hold and you lack are in
- *         this message": the others have been replaced
+ * part    claims, entries
+ * claim   origin, from, number of versions covered
  * ```
  *
- * A claim is true whatever happens to other messages. Consecutive versions need no claim.
+ * A claim states that the sender has seen every version in the range (from, to], and that each one
+ * the receiver lacks is either in this message or superseded. It stays valid even if other messages
+ * are lost. Consecutive versions need no claim.
  *
  * @module
  */
@@ -27,12 +27,12 @@ export interface DeltaPart {
 }
 
 /**
- * The longest origin that the strategy names, bytes with the length before it: a message of 512 bytes
- * has to hold three of them. Origins are names of nodes, and these are short.
+ * Maximum encoded size of an origin name, including its length prefix. Three must fit in a 512-byte
+ * message. Origins are node names, which are short in practice.
  */
 const ORIGIN_BYTES_MAX = 128;
 
-export function isShort(origin: string): boolean {
+export function originFits(origin: string): boolean {
   return textBytes(origin) <= ORIGIN_BYTES_MAX;
 }
 
@@ -53,7 +53,7 @@ export function writePart(writer: ByteWriter, { claims, entries }: DeltaPart): v
   writeEntries(writer, entries);
 }
 
-/** Reads the claims of a part; the entries follow. */
+/** Reads the claims of a part, leaving `reader` at the entries. */
 export function readClaims(reader: ByteReader): VersionClaim[] {
   const claims: VersionClaim[] = [];
   for (let count = reader.count(3); count > 0 && reader.ok; count--) {
@@ -61,7 +61,7 @@ export function readClaims(reader: ByteReader): VersionClaim[] {
     const from = reader.number();
     const to = from + reader.number();
     // Origin names must not be empty.
-    if (!isShort(origin) || origin === "" || to === from || !Number.isSafeInteger(to)) {
+    if (!originFits(origin) || origin === "" || to === from || !Number.isSafeInteger(to)) {
       reader.fail();
     }
     claims.push({ origin, from, to });
@@ -71,7 +71,7 @@ export function readClaims(reader: ByteReader): VersionClaim[] {
 
 /** Packs entries and claims into parts of limited size. */
 export class PartPacker {
-  /** What claims and entries of a part may need together. */
+  /** Byte budget for the claims and entries of one part. */
   readonly partBytesMax: number;
   readonly #partsMax: number;
   readonly #parts: { claims: VersionClaim[]; entries: Uint8Array[] }[] = [
@@ -79,7 +79,7 @@ export class PartPacker {
   ];
   #bytes = 0;
 
-  /** @param bytesMax Of a part as it is written. */
+  /** @param bytesMax Maximum encoded size of a part. */
   constructor(bytesMax: number, partsMax: number) {
     this.partBytesMax = bytesMax - COUNTS_BYTES_MAX;
     this.#partsMax = partsMax;
@@ -110,7 +110,7 @@ export class PartPacker {
     this.#parts.at(-1)!.claims.push(claim);
   }
 
-  /** Begins another part, if there may be one more. */
+  /** Starts a new part. Returns false if the part limit is reached. */
   next(): boolean {
     if (this.#parts.length === this.#partsMax) return false;
     this.#parts.push({ claims: [], entries: [] });

@@ -1,163 +1,164 @@
 /**
- * Reconciliation by digest: one side names every entry that it holds; the other one sends the entries
- * that were not named and requests those that it lacks. Names are short ids of 4 to 6 bytes
- * (digest_ids.ts).
+ * Reconciliation by ID list: one side lists all of its entries as short IDs of 4 to 6 bytes
+ * (digest_ids.ts). The other side sends the unlisted entries and requests the ones it lacks.
  *
  * ```text
- * ask    digest, turn, longer, cursor   "which entries do you hold, from there on?"
- * page   names
- * last   turn, next cursor, names       the end of an answer
- * lack   names                          answered with entries
+ * query     digest, query ID, extra bytes, cursor   requests the ID list from `cursor` onward
+ * page      short IDs
+ * last      query ID, next cursor, short IDs        ends a response
+ * missing   short IDs                               requests entries
  * ```
  *
- * Every page has the range that it covers and is answered on its own, even if others are lost. The side
- * that asks goes on until all ranges were named, and remembers the cursor, so an interrupted exchange is
- * resumed. If the answer to a page exceeds the limits, the next exchange finds the rest.
+ * Each page states its range and is processed independently, even if other pages are lost. The
+ * requester continues until all ranges are covered, and stores the cursor so that an interrupted
+ * exchange can resume. If the reply to a page exceeds the limits, the next exchange finds the rest.
  *
- * Two entries, one on each side, may share a short name: then neither is found missing. So whenever an
- * exchange begins and nothing has changed since the last one, names are a byte longer.
+ * If a local and a remote entry share a short ID, neither is detected as missing. Short IDs
+ * therefore grow by one byte whenever an exchange starts with the state unchanged since the
+ * previous one.
  *
  * @module
  */
 import type { ByteReader } from "../crdt/bytes.ts";
 import { mix32 } from "../crdt/entry_id.ts";
-import { compareNames, findNamed, namesOf, type Room } from "./digest_ids.ts";
+import { BaseSession } from "./base_session.ts";
+import { comparePage, findRequested, listShortIds, type PageLimits } from "./digest_ids.ts";
 import { END } from "./id_range.ts";
 import type { Reconcilable } from "./reconcilable.ts";
 import { equalDigests, readDigest, type StateDigest, writeDigest } from "./state_digest.ts";
-import {
-  type ReceiveResult,
-  type Limits,
-  type SyncSession,
-  STRATEGY_CODES,
-  type Strategy,
-} from "./strategy.ts";
+import { type ReceiveResult, type Limits, STRATEGY_CODES, type Strategy } from "./strategy.ts";
 import {
   entryMessages,
   HEADER_BYTES,
-  receiveMessage,
   message,
   OWN_KINDS,
   refused,
-  replied,
+  accepted,
   NO_REPLY,
 } from "./entry_transfer.ts";
-import { Turns } from "./turns.ts";
+import { QueryTracker } from "./query_tracker.ts";
 
 const CODE = STRATEGY_CODES.digest;
-const ASK = OWN_KINDS;
+const QUERY = OWN_KINDS;
 const PAGE = OWN_KINDS + 1;
 const LAST = OWN_KINDS + 2;
-const LACK = OWN_KINDS + 3;
+const MISSING = OWN_KINDS + 3;
 
-/** A full id is four bytes longer than the shortest name. */
-const LONGER_MAX = 4;
+/** A full ID is four bytes longer than the shortest short ID. */
+const EXTRA_BYTES_MAX = 4;
 
-/** What a message needs besides names: header, turn, and cursor. */
+/** Per-message overhead: header, query ID and cursor. */
 const OVERHEAD_BYTES = HEADER_BYTES + 1 + 5;
 
 export const digest: Strategy = {
   name: "digest",
-  refuses: () => undefined,
+  unsupportedReason: () => undefined,
   createSession: (state, limits) => new DigestSession(state, limits),
 };
 
-class DigestSession implements SyncSession {
-  readonly #state: Reconcilable;
-  readonly #limits: Limits;
-  readonly #room: Room;
-  readonly #turns = new Turns();
-  /** Where the next page of the peer begins. */
+class DigestSession extends BaseSession {
+  protected override readonly code = CODE;
+  readonly #pageLimits: PageLimits;
+  readonly #queries = new QueryTracker();
+  /** Start of the next page to request from the peer. */
   #cursor = 0;
-  /** The state when the last exchange began. */
+  /** State digest at the start of the last exchange. */
   #before: StateDigest | undefined;
-  #longer = 0;
-  #answers = 0;
+  #extraBytes = 0;
+  #rotation = 0;
 
   constructor(state: Reconcilable, limits: Limits) {
-    this.#state = state;
-    this.#limits = limits;
-    this.#room = {
+    super(state, limits);
+    this.#pageLimits = {
       bytesMax: limits.messageBytesMax - OVERHEAD_BYTES,
       pagesMax: limits.burstMessagesMax,
     };
   }
 
-  begin(): readonly Uint8Array[] {
-    const { count, digest: id } = this.#state.index;
+  override begin(): readonly Uint8Array[] {
+    const { count, digest: id } = this.state.index;
     const now = { count, digest: id };
     const same = this.#before !== undefined && equalDigests(this.#before, now);
-    this.#longer = same ? Math.min(LONGER_MAX, this.#longer + 1) : 0;
+    this.#extraBytes = same ? Math.min(EXTRA_BYTES_MAX, this.#extraBytes + 1) : 0;
     this.#before = now;
-    return [this.#question()];
+    return [this.#query()];
   }
 
-  receive(bytes: Uint8Array, nowMs: number): ReceiveResult {
-    return receiveMessage(this.#state, CODE, bytes, this.#limits, nowMs, (kind, reader) => {
-      if (kind === ASK) return this.#receiveAsk(reader);
-      if (kind === PAGE) return this.#receiveNames(reader, []);
-      if (kind === LAST) return this.#receiveLast(reader);
-      return kind === LACK ? this.#receiveLack(reader) : refused("malformed");
-    });
+  protected override handle(kind: number, reader: ByteReader): ReceiveResult {
+    if (kind === QUERY) return this.#receiveQuery(reader);
+    if (kind === PAGE) return this.#receivePage(reader, []);
+    if (kind === LAST) return this.#receiveLast(reader);
+    return kind === MISSING ? this.#receiveMissing(reader) : refused("malformed");
   }
 
-  #question(): Uint8Array {
-    const writer = writeDigest(message(CODE, ASK), this.#state.index);
-    writer.fixed(this.#turns.ask(), 1).fixed(this.#longer, 1);
+  #query(): Uint8Array {
+    const writer = writeDigest(message(CODE, QUERY), this.state.index);
+    writer.fixed(this.#queries.start(), 1).fixed(this.#extraBytes, 1);
     return writer.number(this.#cursor).finish();
   }
 
-  #receiveAsk(reader: ByteReader): ReceiveResult {
-    const theirs = readDigest(reader);
-    const turn = reader.fixed(1);
-    const longer = reader.fixed(1);
+  #receiveQuery(reader: ByteReader): ReceiveResult {
+    const remote = readDigest(reader);
+    const queryId = reader.fixed(1);
+    const extraBytes = reader.fixed(1);
     const cursor = reader.number();
-    if (!reader.end || longer > LONGER_MAX || cursor >= END.high) return refused("malformed");
-    if (equalDigests(this.#state.index, theirs)) return NO_REPLY;
-    const { pages, next } = namesOf(this.#state, cursor, theirs.count, longer, this.#room);
-    return replied(
+    if (!reader.end || extraBytes > EXTRA_BYTES_MAX || cursor >= END.high)
+      return refused("malformed");
+    if (equalDigests(this.state.index, remote)) return NO_REPLY;
+    const { pages, next } = listShortIds(
+      this.state,
+      cursor,
+      remote.count,
+      extraBytes,
+      this.#pageLimits,
+    );
+    return accepted(
       pages.map((page, i) => {
         if (i < pages.length - 1) return message(CODE, PAGE).raw(page).finish();
-        return message(CODE, LAST).fixed(turn, 1).number(next).raw(page).finish();
+        return message(CODE, LAST).fixed(queryId, 1).number(next).raw(page).finish();
       }),
     );
   }
 
   #receiveLast(reader: ByteReader): ReceiveResult {
-    const turn = reader.fixed(1);
+    const queryId = reader.fixed(1);
     const next = reader.number();
     if (!reader.ok || next >= END.high) return refused("malformed");
-    // Also after a late answer, or a slow link would begin anew for ever.
+    // Advance even on a late response. Otherwise a slow link would restart forever.
     this.#cursor = next;
-    const goesOn = this.#turns.answered(turn) && next > 0;
-    return this.#receiveNames(reader, goesOn ? [this.#question()] : []);
+    const hasMore = this.#queries.complete(queryId) && next > 0;
+    return this.#receivePage(reader, hasMore ? [this.#query()] : []);
   }
 
-  /** Answers a page. `questions` come first, because without them the exchange would end. */
-  #receiveNames(reader: ByteReader, questions: readonly Uint8Array[]): ReceiveResult {
-    const findings = compareNames(this.#state, reader, this.#room);
-    if (findings === undefined) return refused("malformed");
+  /**
+   * Responds to a page of IDs. `queries` take priority in the burst because they keep the exchange
+   * going.
+   */
+  #receivePage(reader: ByteReader, queries: readonly Uint8Array[]): ReceiveResult {
+    const difference = comparePage(this.state, reader, this.#pageLimits);
+    if (difference === undefined) return refused("malformed");
     const messages = [
-      ...findings.lack.map((lack) => message(CODE, LACK).raw(lack).finish()),
-      ...entryMessages(this.#state, CODE, findings.give, this.#limits),
+      ...difference.requests.map((body) => message(CODE, MISSING).raw(body).finish()),
+      ...entryMessages(this.state, CODE, difference.toSend, this.limits),
     ];
-    const { burstMessagesMax } = this.#limits;
-    if (messages.length + questions.length <= burstMessagesMax) {
-      return replied([...messages, ...questions]);
+    const { burstMessagesMax } = this.limits;
+    if (messages.length + queries.length <= burstMessagesMax) {
+      return accepted([...messages, ...queries]);
     }
-    // Not the same each time: what was replaced is given in vain until the newer one is here.
-    this.#answers += 1;
-    const start = (mix32(this.#answers) >>> 0) % messages.length;
-    const turned = [...messages.slice(start), ...messages.slice(0, start)];
-    return replied([
-      ...turned.slice(0, Math.max(1, burstMessagesMax - questions.length)),
-      ...questions.slice(0, burstMessagesMax - 1),
+    // Rotate the selection. Resending superseded entries makes no progress until their replacements
+    // arrive.
+    this.#rotation += 1;
+    const start = (mix32(this.#rotation) >>> 0) % messages.length;
+    const rotated = [...messages.slice(start), ...messages.slice(0, start)];
+    return accepted([
+      ...rotated.slice(0, Math.max(1, burstMessagesMax - queries.length)),
+      ...queries.slice(0, burstMessagesMax - 1),
     ]);
   }
 
-  #receiveLack(reader: ByteReader): ReceiveResult {
-    const slots = findNamed(this.#state, reader);
+  #receiveMissing(reader: ByteReader): ReceiveResult {
+    const slots = findRequested(this.state, reader);
     if (slots === undefined) return refused("malformed");
-    return replied(entryMessages(this.#state, CODE, slots, this.#limits));
+    return accepted(entryMessages(this.state, CODE, slots, this.limits));
   }
 }

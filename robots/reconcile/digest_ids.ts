@@ -1,138 +1,142 @@
 /**
- * Names entries of any type by the first 4 to 8 bytes of their ids: as few as keep collisions rare.
+ * Short IDs: the first 4 to 8 bytes of an entry ID, just long enough to make collisions rare.
  *
- * With n entries here and m there, n m pairs could share a name of b bytes by accident, each with
- * probability 2^-8b. Names are as long as it takes for n m / 2^8b to be below 1/1000.
+ * With n local and m remote entries, each of the n * m pairs collides on b bytes with probability
+ * 2^(-8b). The length is the smallest b for which n * m / 2^(8b) is below 1/1000.
  *
  * ```text
- * page    from, to (first 4 bytes of ids; `to` is not covered, 0 is the end), names
- * lack    names
- * names   bytes of each, then for each: distance of its first 4 bytes to those before, its other bytes
+ * page        from, to (4-byte ID prefixes; `to` is exclusive, and 0 means the end), short IDs
+ * missing     short IDs
+ * short IDs   length, then for each ID: delta-encoded first 4 bytes, remaining bytes
  * ```
  *
- * Distances are small where there are many: 10,000 entries take 4 bytes each, a million 5.
+ * Deltas shrink as the set grows: an ID costs 4 bytes with 10,000 entries and 5 with a million.
  *
  * @module
  */
 import { type ByteReader, ByteWriter, numberBytes } from "../crdt/bytes.ts";
 import { type EntryId, equalIds } from "../crdt/entry_id.ts";
-import { compareIds, END, ID_BYTES, type IdRange, truncated } from "./id_range.ts";
+import { compareIds, END, ID_BYTES, type IdRange, truncateId } from "./id_range.ts";
 import type { Reconcilable } from "./reconcilable.ts";
 
 const HIGH_BYTES = 4;
 const HIGH_END = END.high;
 
-/** How many pairs of different entries may share a name, on average. */
+/** Maximum expected number of short ID collisions. */
 const FALSE_MATCHES_MAX = 1e-3;
 
-/** Bounds of a page, and how long names are. */
+/** Size of the page bounds and the ID length field. */
 const PAGE_HEADER_BYTES = 2 * HIGH_BYTES + 1;
 
-/** How much may be named at once. */
-export interface Room {
+/** Limits on the size and number of pages in one response. */
+export interface PageLimits {
   readonly bytesMax: number;
   readonly pagesMax: number;
 }
 
-/** The length of names for states of `mine` and `theirs` entries. */
-export function nameBytes(mine: number, theirs: number): number {
+/** Returns the short ID length for states with `local` and `remote` entries. */
+export function shortIdBytes(local: number, remote: number): number {
   let bytes = HIGH_BYTES;
-  while (bytes < ID_BYTES && mine * theirs >= FALSE_MATCHES_MAX * 256 ** bytes) bytes += 1;
+  while (bytes < ID_BYTES && local * remote >= FALSE_MATCHES_MAX * 256 ** bytes) bytes += 1;
   return bytes;
 }
 
 /**
- * Names what `state` holds from the first 4 bytes `start` on.
+ * Lists the short IDs in `state`, beginning at the 4-byte prefix `start`.
  *
- * @param theirs How many entries the other side holds.
- * @param longer Additional bytes per name.
- * @returns The bodies of messages, and where the next page begins: 0 after the last one.
+ * @param remote The peer's entry count.
+ * @param extraBytes Additional bytes per short ID.
+ * @returns The message bodies and the cursor of the next page, which is 0 at the end.
  */
-export function namesOf(
+export function listShortIds(
   state: Reconcilable,
   start: number,
-  theirs: number,
-  longer: number,
-  room: Room,
+  remote: number,
+  extraBytes: number,
+  limits: PageLimits,
 ): { readonly pages: readonly Uint8Array[]; readonly next: number } {
-  const mine = state.index.count;
-  const bytes = Math.min(ID_BYTES, nameBytes(mine, theirs) + longer);
-  // Where the other side has more entries than this one, a page must not cover more of them than an
-  // answer can contain.
-  const namesMax = Math.floor((room.bytesMax - PAGE_HEADER_BYTES) / (bytes + 1));
-  const width = Math.max(1, Math.floor((HIGH_END * namesMax) / Math.max(1, mine, theirs)));
+  const local = state.index.count;
+  const bytes = Math.min(ID_BYTES, shortIdBytes(local, remote) + extraBytes);
+  // If the peer has more entries, narrow each page so that the peer's entries in that range fit in
+  // one response.
+  const idsMax = Math.floor((limits.bytesMax - PAGE_HEADER_BYTES) / (bytes + 1));
+  const width = Math.max(1, Math.floor((HIGH_END * idsMax) / Math.max(1, local, remote)));
   const pages: Uint8Array[] = [];
   let from = start;
-  while (from < HIGH_END && pages.length < room.pagesMax) {
-    const { page, to } = pageOf(state, from, Math.min(HIGH_END, from + width), bytes, room);
+  while (from < HIGH_END && pages.length < limits.pagesMax) {
+    const { page, to } = pageOf(state, from, Math.min(HIGH_END, from + width), bytes, limits);
     pages.push(page);
     from = to;
   }
   return { pages, next: from % HIGH_END };
 }
 
-/** What `state` has from `from` up to `to`, or as much of that as a page can name. */
-function pageOf(state: Reconcilable, from: number, to: number, bytes: number, room: Room) {
-  const names: EntryId[] = [];
-  const fits = new NameBudget(bytes, room.bytesMax - PAGE_HEADER_BYTES);
+/** Lists as many IDs in the range [from, to) as fit in one page. */
+function pageOf(state: Reconcilable, from: number, to: number, bytes: number, limits: PageLimits) {
+  const shortIds: EntryId[] = [];
+  const budget = new ShortIdBudget(bytes, limits.bytesMax - PAGE_HEADER_BYTES);
   let end = to;
   for (const { id } of state.trie.within(rangeOf(from, to))) {
-    const name = truncated(id, bytes);
-    // Entries here that share a name have it once.
-    if (names.length > 0 && equalIds(names.at(-1)!, name)) continue;
-    if (!fits.take(name)) {
-      end = name.high;
+    const shortId = truncateId(id, bytes);
+    // List colliding local entries only once.
+    if (shortIds.length > 0 && equalIds(shortIds.at(-1)!, shortId)) continue;
+    if (!budget.take(shortId)) {
+      end = shortId.high;
       break;
     }
-    names.push(name);
+    shortIds.push(shortId);
   }
-  // Only forged ids fill a page without an end: then some are left out, and may be sent in vain.
+  // Only forged IDs can fill a page with a single prefix. Omitting some of them at worst causes
+  // redundant transfers.
   end = Math.max(end, from + 1);
   const writer = new ByteWriter().fixed(from).fixed(end % HIGH_END);
-  const covered = names.filter(({ high }) => high < end);
-  writeNames(writer, bytes, covered);
+  const covered = shortIds.filter(({ high }) => high < end);
+  writeShortIds(writer, bytes, covered);
   return { page: writer.finish(), to: end };
 }
 
 /**
- * Compares a page of the other side with `state`. Reads to the end.
+ * Compares a peer's page with `state`, consuming the rest of `page`.
  *
- * @returns The slots of entries here that it does not name, and the bodies of messages that name those
- * that are not here; `undefined` when the page is malformed.
+ * @returns The slots of unlisted local entries and the request bodies for missing entries, or
+ *   `undefined` if the page is malformed.
  */
-export function compareNames(state: Reconcilable, page: ByteReader, room: Room) {
+export function comparePage(state: Reconcilable, page: ByteReader, limits: PageLimits) {
   const from = page.fixed();
   const to = page.fixed() || HIGH_END;
-  const { bytes, names } = readNames(page);
+  const { bytes, shortIds } = readShortIds(page);
   if (!page.end || to <= from) return undefined;
-  if (names.some(({ high }) => high < from || high >= to)) return undefined;
-  const give: number[] = [];
+  if (shortIds.some(({ high }) => high < from || high >= to)) return undefined;
+  const toSend: number[] = [];
   const lacking: EntryId[] = [];
   let at = 0;
   let matched = -1;
   for (const { id, slot } of state.trie.within(rangeOf(from, to))) {
-    const name = truncated(id, bytes);
-    for (; at < names.length && compareIds(names[at]!, name) < 0; at++) {
-      if (at !== matched) lacking.push(names[at]!);
+    const shortId = truncateId(id, bytes);
+    for (; at < shortIds.length && compareIds(shortIds[at]!, shortId) < 0; at++) {
+      if (at !== matched) lacking.push(shortIds[at]!);
     }
-    if (at < names.length && equalIds(names[at]!, name)) matched = at;
-    else give.push(slot);
+    if (at < shortIds.length && equalIds(shortIds[at]!, shortId)) matched = at;
+    else toSend.push(slot);
   }
-  for (; at < names.length; at++) if (at !== matched) lacking.push(names[at]!);
-  return { give, lack: bodies(bytes, lacking, room) };
+  for (; at < shortIds.length; at++) if (at !== matched) lacking.push(shortIds[at]!);
+  return { toSend, requests: encodeRequests(bytes, lacking, limits) };
 }
 
-/** The slots of requested entries; `undefined` when the request is malformed. Reads to the end. */
-export function findNamed(state: Reconcilable, lack: ByteReader): number[] | undefined {
-  const { bytes, names } = readNames(lack);
-  if (!lack.end) return undefined;
-  return names.flatMap((from) =>
-    Array.from(state.trie.within({ from, to: after(from, bytes) }), ({ slot }) => slot),
+/**
+ * Consumes a request and returns the slots of the requested entries, or `undefined` if it is
+ * malformed.
+ */
+export function findRequested(state: Reconcilable, request: ByteReader): number[] | undefined {
+  const { bytes, shortIds } = readShortIds(request);
+  if (!request.end) return undefined;
+  return shortIds.flatMap((from) =>
+    Array.from(state.trie.within({ from, to: nextPrefix(from, bytes) }), ({ slot }) => slot),
   );
 }
 
-/** Whether names still fit into a message, one after the other. */
-class NameBudget {
+/** Tracks how many more short IDs fit in a message. */
+class ShortIdBudget {
   readonly #bytes: number;
   #left: number;
   #last = 0;
@@ -149,48 +153,56 @@ class NameBudget {
   }
 }
 
-function bodies(bytes: number, names: readonly EntryId[], room: Room): Uint8Array[] {
+function encodeRequests(
+  bytes: number,
+  shortIds: readonly EntryId[],
+  limits: PageLimits,
+): Uint8Array[] {
   const written: Uint8Array[] = [];
-  for (let at = 0; at < names.length && written.length < room.pagesMax;) {
-    const fits = new NameBudget(bytes, room.bytesMax - 1);
+  for (let at = 0; at < shortIds.length && written.length < limits.pagesMax;) {
+    const budget = new ShortIdBudget(bytes, limits.bytesMax - 1);
     const start = at;
-    while (at < names.length && fits.take(names[at]!)) at += 1;
+    while (at < shortIds.length && budget.take(shortIds[at]!)) at += 1;
     const writer = new ByteWriter();
-    writeNames(writer, bytes, names.slice(start, at));
+    writeShortIds(writer, bytes, shortIds.slice(start, at));
     written.push(writer.finish());
   }
   return written;
 }
 
-function writeNames(writer: ByteWriter, bytes: number, names: readonly EntryId[]): void {
+function writeShortIds(writer: ByteWriter, bytes: number, shortIds: readonly EntryId[]): void {
   writer.fixed(bytes, 1);
   let last = 0;
-  for (const { high, low } of names) {
+  for (const { high, low } of shortIds) {
     writer.number(high - last);
     if (bytes > HIGH_BYTES) writer.fixed(low >>> (8 * (ID_BYTES - bytes)), bytes - HIGH_BYTES);
     last = high;
   }
 }
 
-/** Reads to the end; fails unless names ascend. */
-function readNames(reader: ByteReader): { bytes: number; names: EntryId[] } {
+/**
+ * Reads short IDs until the end of the input. Fails `reader` unless they are strictly ascending.
+ */
+function readShortIds(reader: ByteReader): { bytes: number; shortIds: EntryId[] } {
   const bytes = reader.fixed(1);
   if (bytes < HIGH_BYTES || bytes > ID_BYTES) reader.fail();
-  const names: EntryId[] = [];
+  const shortIds: EntryId[] = [];
   let last: EntryId | undefined;
-  while (reader.left > 0) {
+  while (reader.remaining > 0) {
     const high = (last?.high ?? 0) + reader.number();
     const rest = bytes > HIGH_BYTES ? reader.fixed(bytes - HIGH_BYTES) : 0;
-    const name = { high, low: rest * 256 ** (ID_BYTES - bytes) };
-    if (high >= HIGH_END || (last !== undefined && compareIds(last, name) >= 0)) reader.fail();
-    names.push(name);
-    last = name;
+    const shortId = { high, low: rest * 256 ** (ID_BYTES - bytes) };
+    if (high >= HIGH_END || (last !== undefined && compareIds(last, shortId) >= 0)) reader.fail();
+    shortIds.push(shortId);
+    last = shortId;
   }
-  return { bytes, names };
+  return { bytes, shortIds };
 }
 
-/** The least id whose first `bytes` bytes are above those of `name`. */
-function after({ high, low }: EntryId, bytes: number): EntryId {
+/**
+ * Returns the smallest ID whose first `bytes` bytes are greater than those of the given short ID.
+ */
+function nextPrefix({ high, low }: EntryId, bytes: number): EntryId {
   const above = low + 256 ** (ID_BYTES - bytes);
   return above < HIGH_END ? { high, low: above } : { high: high + 1, low: 0 };
 }

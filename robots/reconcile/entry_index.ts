@@ -1,15 +1,15 @@
 /**
- * The ids of all entries of a state, kept up to date with every change. Strategies compare ids and do not
- * look at entries. A million ids take some 40 MB.
+ * Incrementally maintained index of entry IDs, which lets strategies compare states without reading
+ * entries. A million IDs use about 40 MB.
  *
- * Each entry has a slot, a small number that stays the same while the entry is there.
+ * Each entry occupies a slot, a small integer that is stable until the entry changes or is removed.
  *
  * @module
  */
 import { type EntryId, entryId } from "../crdt/entry_id.ts";
 import type { Entries, EntryWatcher } from "../crdt/entries.ts";
 
-/** Notified of every slot that is filled or emptied, while the index still has its id. */
+/** Observer of slot changes. The slot's ID is readable during both callbacks. */
 export interface SlotWatcher {
   filled(slot: number): void;
   emptied(slot: number): void;
@@ -19,10 +19,10 @@ const FREE = -1;
 const CAPACITY_MIN = 16;
 
 export class EntryIndex implements EntryWatcher {
-  /** Ids by slot. Live views: read only, and anew after every change. */
+  /** IDs by slot. Exposed as read-only views that any change invalidates. */
   #high = new Uint32Array(CAPACITY_MIN);
   #low = new Uint32Array(CAPACITY_MIN);
-  /** Bytes of the entry in each slot. */
+  /** Encoded size of the entry in each slot. */
   #bytes = new Uint32Array(CAPACITY_MIN);
   readonly #keys: (string | undefined)[] = [];
   readonly #free: number[] = [];
@@ -44,44 +44,44 @@ export class EntryIndex implements EntryWatcher {
     return this.#count;
   }
 
-  /** Slots in use lie below this; some of them may be empty. */
+  /** Exclusive upper bound of the used slots. Lower slots may be empty. */
   get slotsEnd(): number {
     return this.#keys.length;
   }
 
-  /** The exclusive or of all ids: equal for equal states. */
+  /** XOR of all IDs. Equal states have equal digests. */
   get digest(): EntryId {
     return { high: this.#digestHigh >>> 0, low: this.#digestLow >>> 0 };
   }
 
-  /** Encoded bytes of all entries together. */
+  /** Total encoded size of all entries. */
   get bytesTotal(): number {
     return this.#bytesTotal;
   }
 
-  /** The upper halves of the ids, by slot; that of an empty slot means nothing. */
+  /** Upper halves of the IDs, by slot. Values for empty slots are unspecified. */
   get high(): Uint32Array {
     return this.#high;
   }
 
-  /** The lower halves of the ids, by slot. */
+  /** Lower halves of the IDs, by slot. */
   get low(): Uint32Array {
     return this.#low;
   }
 
-  /** The key of the entry in `slot`; `undefined` when the slot is empty. */
+  /** Returns the key of the entry in `slot`, or `undefined` if the slot is empty. */
   keyAt(slot: number): string | undefined {
     return this.#keys[slot];
   }
 
-  /** The keys of the entries with more than `bytes` bytes. O(slots). */
+  /** Returns the keys of entries larger than `bytes`. Runs in O(slots). */
   keysAbove(bytes: number): string[] {
     return this.#keys.filter(
       (key, slot) => key !== undefined && this.#bytes[slot]! > bytes,
     ) as string[];
   }
 
-  /** The slot of the entry with this id; -1 when there is none. */
+  /** Returns the slot of the entry with this ID, or -1 if there is none. */
   find(high: number, low: number): number {
     const mask = this.#table.length - 1;
     for (let at = low & mask; ; at = (at + 1) & mask) {
@@ -91,7 +91,10 @@ export class EntryIndex implements EntryWatcher {
     }
   }
 
-  /** The slots of all entries whose ids end in `low`: mostly one, or none. */
+  /**
+   * Returns the slots of all entries whose ID has the lower half `low`. There is rarely more than
+   * one.
+   */
   findByLow(low: number): number[] {
     const mask = this.#table.length - 1;
     const found: number[] = [];
@@ -102,20 +105,20 @@ export class EntryIndex implements EntryWatcher {
     return found;
   }
 
-  /** Notifies `watcher` of changes from now on; it must read the present ids itself. */
-  follow(watcher: SlotWatcher): void {
+  /** Subscribes `watcher` to future changes. Existing IDs are not replayed. */
+  subscribe(watcher: SlotWatcher): void {
     this.#watchers.push(watcher);
   }
 
   changed(key: string, before: Uint8Array | undefined, after: Uint8Array | undefined): void {
-    // Both first: a watcher may read entries.
-    const [was, is] = [before && entryId(before), after && entryId(after)];
-    if (was !== undefined) this.#remove(key, was);
-    if (is !== undefined) this.#insert(key, is, after!.length);
+    // Hash both views first, because a watcher that reads an entry invalidates them.
+    const [oldId, newId] = [before && entryId(before), after && entryId(after)];
+    if (oldId !== undefined) this.#remove(key, oldId);
+    if (newId !== undefined) this.#insert(key, newId, after!.length);
   }
 
   #insert(key: string, { high, low }: EntryId, bytes: number): void {
-    // Of two entries with the same id only the first is indexed.
+    // On an ID collision, only the first entry is indexed.
     if (this.find(high, low) >= 0) return;
     if ((this.#count + 1) * 2 > this.#table.length) this.#grow();
     const slot = this.#free.pop() ?? this.#keys.length;
@@ -123,7 +126,7 @@ export class EntryIndex implements EntryWatcher {
     this.#low[slot] = low;
     this.#bytes[slot] = bytes;
     this.#keys[slot] = key;
-    this.#tabulate(slot);
+    this.#addToTable(slot);
     this.#account(slot, 1);
     for (const watcher of this.#watchers) watcher.filled(slot);
   }
@@ -133,7 +136,7 @@ export class EntryIndex implements EntryWatcher {
     if (slot < 0 || this.#keys[slot] !== key) return;
     for (const watcher of this.#watchers) watcher.emptied(slot);
     this.#account(slot, -1);
-    this.#untabulate(slot);
+    this.#removeFromTable(slot);
     this.#keys[slot] = undefined;
     this.#free.push(slot);
   }
@@ -145,7 +148,7 @@ export class EntryIndex implements EntryWatcher {
     this.#digestLow ^= this.#low[slot]!;
   }
 
-  #tabulate(slot: number): void {
+  #addToTable(slot: number): void {
     const mask = this.#table.length - 1;
     let at = this.#low[slot]! & mask;
     while (this.#table[at] !== FREE) at = (at + 1) & mask;
@@ -153,10 +156,10 @@ export class EntryIndex implements EntryWatcher {
   }
 
   /**
-   * Removes `slot` from the table and moves up entries that would not be found any more (Knuth 6.4,
+   * Removes `slot` from the hash table using backward-shift deletion (Knuth, section 6.4, Algorithm
    * R).
    */
-  #untabulate(slot: number): void {
+  #removeFromTable(slot: number): void {
     const mask = this.#table.length - 1;
     let hole = this.#low[slot]! & mask;
     while (this.#table[hole] !== slot) hole = (hole + 1) & mask;
@@ -171,17 +174,17 @@ export class EntryIndex implements EntryWatcher {
 
   #grow(): void {
     const capacity = this.#table.length;
-    this.#high = enlarged(this.#high, capacity);
-    this.#low = enlarged(this.#low, capacity);
-    this.#bytes = enlarged(this.#bytes, capacity);
+    this.#high = growArray(this.#high, capacity);
+    this.#low = growArray(this.#low, capacity);
+    this.#bytes = growArray(this.#bytes, capacity);
     this.#table = new Int32Array(2 * capacity).fill(FREE);
     for (let slot = 0; slot < this.#keys.length; slot++) {
-      if (this.#keys[slot] !== undefined) this.#tabulate(slot);
+      if (this.#keys[slot] !== undefined) this.#addToTable(slot);
     }
   }
 }
 
-function enlarged(numbers: Uint32Array, capacity: number): Uint32Array<ArrayBuffer> {
+function growArray(numbers: Uint32Array, capacity: number): Uint32Array<ArrayBuffer> {
   const grown = new Uint32Array(capacity);
   grown.set(numbers);
   return grown;

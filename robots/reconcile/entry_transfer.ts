@@ -1,55 +1,57 @@
 /**
- * The last step of most strategies: entries are requested and sent. Strategies differ only in how they
- * find the difference.
+ * Entry requests and transfers, the final step shared by most strategies.
  *
  * ```text
- * entries   strategy, 1, how many, entries with their lengths
- * request   strategy, 2, how many, the lower halves of ids
+ * entries   strategy, 1, count, length-prefixed entries
+ * request   strategy, 2, count, lower halves of the IDs
  * ```
  *
- * Half an id is enough for a request: if two entries share it, both are sent, which is harmless.
+ * Requests use half an ID. On a collision both entries are sent, which is harmless.
  *
  * @module
  */
 import { ByteReader, ByteWriter, numberBytes } from "../crdt/bytes.ts";
-import type { Merged, Reconcilable } from "./reconcilable.ts";
-import type { ReceiveResult, Limits, Refusal } from "./strategy.ts";
+import type { MergeResult, Reconcilable } from "./reconcilable.ts";
+import type { ReceiveResult, Limits, RefusalReason } from "./strategy.ts";
 
-/** Kinds of message that every strategy has; its own kinds begin with the one that opens an exchange. */
+/**
+ * Message kinds shared by all strategies. Strategy-specific kinds start at `OWN_KINDS`, which opens
+ * an exchange.
+ */
 export const ENTRIES = 1;
 export const REQUEST = 2;
 export const OWN_KINDS = 3;
 
 export const HEADER_BYTES = 2;
 
-/** Most bytes of a number that counts the entries of a message. */
+/** Maximum encoded size of a message's entry count. */
 const COUNT_BYTES_MAX = 4;
 
 const LOW_BYTES = 4;
 
 export const NO_REPLY: ReceiveResult = { kind: "accepted", replies: [], items: 0 };
 
-export function refused(reason: Refusal): ReceiveResult {
+export function refused(reason: RefusalReason): ReceiveResult {
   return { kind: "refused", reason };
 }
 
-export function replied(replies: readonly Uint8Array[], items = 0): ReceiveResult {
+export function accepted(replies: readonly Uint8Array[], items = 0): ReceiveResult {
   return { kind: "accepted", replies, items };
 }
 
-/** Whether a message opens an exchange. */
+/** Returns whether a message opens an exchange. */
 export function isOpening([, kind]: Uint8Array): boolean {
   return kind === OWN_KINDS;
 }
 
-/** A writer that has written the header of a message. */
+/** Returns a writer with the message header already written. */
 export function message(code: number, kind: number, expectedBytes?: number): ByteWriter {
   return new ByteWriter(expectedBytes).fixed(code, 1).fixed(kind, 1);
 }
 
 /**
- * Messages with the entries in `slots`, in this order, as far as `limits` allow: the next exchange finds
- * the rest. Entries that are too large for a message are left out.
+ * Packs the entries in `slots` into messages, in order and within `limits`. The next exchange finds
+ * any remainder. Entries too large for a message are skipped.
  */
 export function entryMessages(
   state: Reconcilable,
@@ -60,12 +62,12 @@ export function entryMessages(
   const messages: Uint8Array[] = [];
   let entries: Uint8Array[] = [];
   let bytes = 0;
-  const room = limits.messageBytesMax - HEADER_BYTES - COUNT_BYTES_MAX;
+  const budget = limits.messageBytesMax - HEADER_BYTES - COUNT_BYTES_MAX;
   for (const slot of slots) {
     const entry = state.entryAt(slot);
     const needed = entry.length + numberBytes(entry.length);
-    if (needed > room) continue;
-    if (bytes + needed > room) {
+    if (needed > budget) continue;
+    if (bytes + needed > budget) {
       messages.push(entryMessage(code, entries, bytes));
       if (messages.length === limits.burstMessagesMax) return messages;
       entries = [];
@@ -84,16 +86,22 @@ function entryMessage(code: number, entries: readonly Uint8Array[], bytes: numbe
   return writer.finish();
 }
 
-/** Messages that request entries by the lower halves of their ids, as far as `limits` allow. */
+/** Builds requests for entries by the lower halves of their IDs, within `limits`. */
 export function requestMessages(
   code: number,
   lows: readonly number[],
   limits: Limits,
 ): Uint8Array[] {
-  const each = Math.floor((limits.messageBytesMax - HEADER_BYTES - COUNT_BYTES_MAX) / LOW_BYTES);
+  const idsPerMessage = Math.floor(
+    (limits.messageBytesMax - HEADER_BYTES - COUNT_BYTES_MAX) / LOW_BYTES,
+  );
   const messages: Uint8Array[] = [];
-  for (let at = 0; at < lows.length && messages.length < limits.burstMessagesMax; at += each) {
-    const part = lows.slice(at, at + each);
+  for (
+    let at = 0;
+    at < lows.length && messages.length < limits.burstMessagesMax;
+    at += idsPerMessage
+  ) {
+    const part = lows.slice(at, at + idsPerMessage);
     const writer = message(code, REQUEST).number(part.length);
     for (const low of part) writer.fixed(low);
     messages.push(writer.finish());
@@ -101,13 +109,13 @@ export function requestMessages(
   return messages;
 }
 
-/** Appends the number of entries, then each with its length. */
+/** Appends the entry count, followed by the length-prefixed entries. */
 export function writeEntries(writer: ByteWriter, entries: readonly Uint8Array[]): void {
   writer.number(entries.length);
   for (const entry of entries) writer.bytes(entry);
 }
 
-/** Reads what {@linkcode writeEntries} wrote: views, not copies. */
+/** Decodes the output of {@linkcode writeEntries} as views of the input. */
 export function readEntries(reader: ByteReader): Uint8Array[] {
   const entries: Uint8Array[] = [];
   for (let count = reader.count(); count > 0 && reader.ok; count--) entries.push(reader.bytes());
@@ -124,16 +132,18 @@ export function receiveEntries(
   return reader.end ? resultOf(state.merge(entries, nowMs)) : refused("malformed");
 }
 
-/** A message is refused if nothing in it was new and something could not be joined. */
-export function resultOf(merged: Merged): ReceiveResult {
+/**
+ * Converts a merge result. The message is refused if it had a rejected entry and no new entries.
+ */
+export function resultOf(merged: MergeResult): ReceiveResult {
   if (merged.kind === "malformed") return refused("malformed");
   if (merged.contradictions > 0 && merged.items === 0) return refused("contradictory");
   if (merged.ahead > 0 && merged.items === 0) return refused("ahead");
-  return replied([], merged.items);
+  return accepted([], merged.items);
 }
 
-/** @param reader Positioned after the kind of message. */
-export function answerRequest(
+/** Replies with the requested entries. `reader` must be positioned after the header. */
+function receiveRequest(
   state: Reconcilable,
   code: number,
   reader: ByteReader,
@@ -144,13 +154,13 @@ export function answerRequest(
     for (const slot of state.index.findByLow(reader.fixed())) slots.add(slot);
   }
   if (!reader.end) return refused("malformed");
-  return replied(entryMessages(state, code, slots, limits));
+  return accepted(entryMessages(state, code, slots, limits));
 }
 
 /**
- * Reads the header and processes entries and requests; `own` processes the other kinds.
+ * Validates the message header and processes entry transfers and requests.
  *
- * @param own Called with `reader` positioned after the kind.
+ * @param handle Processes strategy-specific messages, with `reader` positioned after the header.
  */
 export function receiveMessage(
   state: Reconcilable,
@@ -158,14 +168,14 @@ export function receiveMessage(
   bytes: Uint8Array,
   limits: Limits,
   nowMs: number,
-  own: (kind: number, reader: ByteReader) => ReceiveResult,
+  handle: (kind: number, reader: ByteReader) => ReceiveResult,
 ): ReceiveResult {
   if (bytes.length > limits.messageBytesMax) return refused("oversized");
   const reader = new ByteReader(bytes);
-  const theirs = reader.fixed(1);
+  const actualCode = reader.fixed(1);
   const kind = reader.fixed(1);
-  if (!reader.ok || theirs !== code) return refused("malformed");
+  if (!reader.ok || actualCode !== code) return refused("malformed");
   if (kind === ENTRIES) return receiveEntries(state, reader, nowMs);
-  if (kind === REQUEST) return answerRequest(state, code, reader, limits);
-  return kind < OWN_KINDS ? refused("malformed") : own(kind, reader);
+  if (kind === REQUEST) return receiveRequest(state, code, reader, limits);
+  return kind < OWN_KINDS ? refused("malformed") : handle(kind, reader);
 }

@@ -1,13 +1,13 @@
 /**
- * Ranges of ids. An id is a number of 64 bits here, and its bytes are counted from the most
- * significant one, so that ids that share their first bytes are neighbours.
+ * Ranges of entry IDs. IDs are ordered as big-endian 64-bit integers, so IDs with a common prefix
+ * are adjacent.
  *
  * @module
  */
 import type { ByteReader, ByteWriter } from "../crdt/bytes.ts";
 import type { EntryId } from "../crdt/entry_id.ts";
 
-/** The ids from `from` up to `to`, which is not among them. */
+/** The half-open ID range [from, to). */
 export interface IdRange {
   readonly from: EntryId;
   readonly to: EntryId;
@@ -17,10 +17,10 @@ export const ID_BYTES = 8;
 const HALF_BYTES = 4;
 const HALF = 2 ** 32;
 
-/** The lowest id. */
+/** The lowest ID. */
 export const START: EntryId = { high: 0, low: 0 };
 
-/** Above the highest id: the only one of these values that is not an id. */
+/** Exclusive upper bound of all IDs. Not itself a valid ID. */
 export const END: EntryId = { high: HALF, low: 0 };
 
 export const ALL: IdRange = { from: START, to: END };
@@ -29,36 +29,36 @@ export function compareIds(a: EntryId, b: EntryId): number {
   return a.high - b.high || a.low - b.low;
 }
 
-/** The byte at `position`, 0 to 7. */
+/** Returns the byte at `position` (0 to 7). */
 export function byteOf({ high, low }: EntryId, position: number): number {
   const half = position < HALF_BYTES ? high : low;
   return (half >>> (24 - 8 * (position % HALF_BYTES))) & 0xff;
 }
 
-/** `id`, whose byte at `position` is 0, with `byte` there. */
+/** Returns the ID with `byte` set at `position`, which must currently be zero. */
 export function withByte({ high, low }: EntryId, position: number, byte: number): EntryId {
   if (position < HALF_BYTES) return { high: high + byte * 2 ** (24 - 8 * position), low };
   return { high, low: low + byte * 2 ** (56 - 8 * position) };
 }
 
-/** How many of their first bytes are equal, 0 to 8. */
+/** Returns the length of the common prefix of two IDs (0 to 8 bytes). */
 export function sharedBytes(a: EntryId, b: EntryId): number {
   let shared = 0;
   while (shared < ID_BYTES && byteOf(a, shared) === byteOf(b, shared)) shared += 1;
   return shared;
 }
 
-/** The lowest id with the same first `bytes` bytes. */
-export function truncated({ high, low }: EntryId, bytes: number): EntryId {
+/** Zeroes all but the first `bytes` bytes of an ID. */
+export function truncateId({ high, low }: EntryId, bytes: number): EntryId {
   if (bytes > HALF_BYTES) return { high, low: low - (low % 256 ** (ID_BYTES - bytes)) };
   return { high: high - (high % 256 ** (HALF_BYTES - bytes)), low: 0 };
 }
 
 /**
- * Ids of one range, ascending, each without the first bytes that the whole range shares.
+ * Encodes sorted IDs, omitting the prefix shared by the whole range.
  *
  * ```text
- * ids   how many, the other bytes of each, lowest first
+ * ids   count, then the remaining bytes of each ID in little-endian order
  * ```
  */
 export function writeIds(writer: ByteWriter, range: IdRange, ids: readonly EntryId[]): void {
@@ -70,11 +70,14 @@ export function writeIds(writer: ByteWriter, range: IdRange, ids: readonly Entry
   }
 }
 
-/** Reads what {@linkcode writeIds} wrote, and fails if they do not ascend or leave the range. */
+/**
+ * Decodes the output of {@linkcode writeIds}. Fails `reader` if the IDs are unsorted or outside
+ * `range`.
+ */
 export function readIds(reader: ByteReader, range: IdRange): EntryId[] {
   const common = commonBytes(range);
   const bytes = ID_BYTES - common;
-  const base = truncated(range.from, common);
+  const base = truncateId(range.from, common);
   const ids: EntryId[] = [];
   let above = range.from;
   for (let count = reader.count(bytes); count > 0; count--) {
@@ -88,7 +91,10 @@ export function readIds(reader: ByteReader, range: IdRange): EntryId[] {
   return ids;
 }
 
-/** How many first bytes all ids of `range` share; 7 for a single one, which needs a byte to be there. */
+/**
+ * Returns the length of the prefix shared by all IDs in `range`, capped at 7 so that each ID takes
+ * at least one byte.
+ */
 function commonBytes({ from, to }: IdRange): number {
   const last =
     to.low > 0 ? { high: to.high, low: to.low - 1 } : { high: to.high - 1, low: HALF - 1 };

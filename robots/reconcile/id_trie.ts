@@ -1,8 +1,7 @@
 /**
- * The ids of a state as a tree with 16 children for each node, one for each hexadecimal digit, kept
- * up to date with every change. It gives the number of ids in any range and their exclusive or
- * without examining each id. The depth of the tree depends on the number of ids; below its leaves
- * are buckets of about 16.
+ * Incrementally maintained 16-way trie over entry IDs, with one level per hex digit. It computes
+ * the count and XOR of the IDs in any range without visiting each ID. The depth adapts so that leaf
+ * buckets hold about 16 IDs.
  *
  * @module
  */
@@ -12,50 +11,52 @@ import { compareIds, END, type IdRange } from "./id_range.ts";
 
 export interface IdSum {
   readonly count: number;
-  /** The exclusive or of the ids, as two signed halves. */
+  /** XOR of the IDs, as two signed 32-bit halves. */
   readonly high: number;
   readonly low: number;
 }
 
-/** A million leaves, 16 MB: there is room for 32 million ids before buckets grow. */
-export const DEPTH_MAX = 5;
+/**
+ * Maximum depth: a million leaves (16 MB), enough for 32 million IDs before buckets exceed their
+ * target size.
+ */
+const DEPTH_MAX = 5;
 
 /**
- * The tree grows when buckets have more ids than this on average, and shrinks when they have less
- * than one. So it is rebuilt only after the number of ids has doubled or halved, and the mean work of
- * a change stays constant.
+ * The trie deepens when the mean bucket size exceeds this value and shrinks when it falls below
+ * one. The ID count must double or halve between rebuilds, so updates take amortized constant time.
  */
 const BUCKET_MEAN_MAX = 32;
 
 const DIGIT_BITS = 4;
 const CHILDREN = 1 << DIGIT_BITS;
 
-/** The fields of a node in the array. All are 0 in an empty node. */
+/** Field offsets within a node. All fields of an empty node are 0. */
 const COUNT = 0;
 const HIGH = 1;
 const LOW = 2;
-/** One more than the first slot of a leaf's bucket. */
+/** First slot in a leaf's bucket, plus one. */
 const HEAD = 3;
 const NODE_SIZE = 4;
 
 export class IdTrie implements SlotWatcher {
   readonly #index: EntryIndex;
   #depth = 0;
-  /** The root, then each level: the children of node i are 16 i + 1 and the 15 behind it. */
+  /** Nodes in level order. The children of node i are 16i + 1 through 16i + 16. */
   #nodes = new Int32Array(NODE_SIZE);
   /** The index of the first leaf. */
   #leaves = 0;
-  /** For each slot one more than the next slot of its bucket; 0 behind the last. */
+  /** Bucket linked lists: for each slot, the next slot plus one, or 0 at the end. */
   #next: Int32Array<ArrayBuffer>;
 
-  /** Indexes the ids of `index` and follows its changes from now on. */
+  /** Builds the trie from `index` and subscribes to its changes. */
   constructor(index: EntryIndex) {
     this.#index = index;
     this.#next = new Int32Array(index.high.length);
     let depth = 0;
     while (depth < DEPTH_MAX && index.count > BUCKET_MEAN_MAX * CHILDREN ** depth) depth += 1;
     this.#build(depth, filledSlots(index));
-    index.follow(this);
+    index.subscribe(this);
   }
 
   get depth(): number {
@@ -72,12 +73,12 @@ export class IdTrie implements SlotWatcher {
     };
   }
 
-  /** How many ids are less than `id`. */
+  /** Returns the number of IDs less than `id`. */
   rank(id: EntryId): number {
     return this.#sumBelow(id).count;
   }
 
-  /** The id with `rank` lesser ones: `rank` must be below the number of all ids. */
+  /** Returns the ID at zero-based `rank`, which must be less than the ID count. */
   at(rank: number): EntryId {
     let node = 0;
     let left = rank;
@@ -88,13 +89,16 @@ export class IdTrie implements SlotWatcher {
     return this.#ids(node)[left]!.id;
   }
 
-  /** The ids of `range` and their slots, ascending by id. The state must not change meanwhile. */
+  /**
+   * Yields the IDs in a range with their slots, in ascending order. The state must not change
+   * during iteration.
+   */
   *within({ from, to }: IdRange): Generator<{ readonly id: EntryId; readonly slot: number }> {
     const end = Math.min(this.#leafOf(to) + 1, this.#nodes.length / NODE_SIZE);
     for (let leaf = this.#leafOf(from); leaf < end; leaf++) {
       if (this.#count(leaf) === 0) continue;
-      for (const each of this.#ids(leaf)) {
-        if (compareIds(each.id, from) >= 0 && compareIds(each.id, to) < 0) yield each;
+      for (const item of this.#ids(leaf)) {
+        if (compareIds(item.id, from) >= 0 && compareIds(item.id, to) < 0) yield item;
       }
     }
   }
@@ -121,7 +125,7 @@ export class IdTrie implements SlotWatcher {
   }
 
   /**
-   * The sum of all ids less than `id`: those in its bucket, and the preceding siblings of each
+   * Sums all IDs less than `id`: the smaller IDs in its bucket plus the left siblings of each
    * ancestor.
    */
   #sumBelow(id: EntryId): IdSum {
@@ -148,14 +152,14 @@ export class IdTrie implements SlotWatcher {
     }
     while (node > 0) {
       const parent = (node - 1) >>> DIGIT_BITS;
-      for (let elder = parent * CHILDREN + 1; elder < node; elder++) add(elder);
+      for (let sibling = parent * CHILDREN + 1; sibling < node; sibling++) add(sibling);
       node = parent;
     }
     return { count, high, low };
   }
 
   #build(depth: number, slots: Iterable<number>): void {
-    // A copy, because `slots` reads the lists that are replaced below.
+    // Copy first, because `slots` iterates over the lists that are replaced below.
     const all = Int32Array.from(slots);
     this.#depth = depth;
     this.#leaves = (CHILDREN ** depth - 1) / (CHILDREN - 1);
@@ -211,7 +215,7 @@ export class IdTrie implements SlotWatcher {
     return this.#nodes[node * NODE_SIZE + COUNT]!;
   }
 
-  /** The first slot of a leaf; -1 when it has none. */
+  /** Returns the first slot in a leaf's bucket, or -1 if the bucket is empty. */
   #first(leaf: number): number {
     return this.#nodes[leaf * NODE_SIZE + HEAD]! - 1;
   }
@@ -247,17 +251,16 @@ function* filledSlots(index: EntryIndex): Generator<number> {
 
 export const EMPTY_HASH: EntryId = { high: 0, low: 0 };
 
-/** Needs no tree: replicas with equal states never build one. */
+/** Returns the root hash directly from the index, without building a trie. */
 export function hashOfAll({ count, digest }: EntryIndex): EntryId {
   return hashOf({ count, ...digest });
 }
 
 /**
- * The hash that is sent for a range: all zero for an empty one. For ranges with equally many ids it
- * differs whenever their exclusive ors do; for random ids they are equal with a probability of
- * 2^-64. The count is mixed in, so ids that cancel each other are noticed, and hashes of parts
- * cannot be added up to that of the whole. It does not detect forgery: a malicious writer can make
- * different entries with the same exclusive or.
+ * Returns the fingerprint of a range, or zero for an empty range. Ranges with equal counts collide
+ * only if their XORs are equal, which has probability 2^-64 for random IDs. Mixing in the count
+ * detects IDs that cancel out and makes the hash nonlinear. It is not cryptographic: a malicious
+ * writer can craft different entries with the same XOR.
  */
 export function hashOf({ count, high, low }: IdSum): EntryId {
   if (count === 0) return EMPTY_HASH;

@@ -1,6 +1,6 @@
 /**
- * The last step of strategies that narrow a difference down to ranges of ids: one side lists all its ids
- * in a range, and the other one sends the entries that are not listed and requests those that it lacks.
+ * Final step of the strategies that narrow a difference down to ID ranges. One side lists its IDs
+ * in a range; the other sends the unlisted entries and requests the ones it lacks.
  *
  * @module
  */
@@ -9,9 +9,9 @@ import { type EntryId, equalIds, mix32 } from "../crdt/entry_id.ts";
 import { compareIds, type IdRange } from "./id_range.ts";
 import type { Reconcilable } from "./reconcilable.ts";
 import type { ReceiveResult, Limits } from "./strategy.ts";
-import { entryMessages, replied, requestMessages } from "./entry_transfer.ts";
+import { entryMessages, accepted, requestMessages } from "./entry_transfer.ts";
 
-/** A range and all ids in it that one side has, ascending. */
+/** A range and the sorted IDs that one side has in it. */
 export interface Listing extends IdRange {
   readonly ids: readonly EntryId[];
 }
@@ -21,13 +21,12 @@ export function listingOf(state: Reconcilable, range: IdRange): Listing {
 }
 
 /**
- * Packs items into messages.
+ * Packs items into messages. Every item must fit in a message by itself.
  *
- * @param begin Begins a message.
- * @param write Appends an item; `previous` is the one before it in the same message. Every item must
- * fit into a message of its own.
+ * @param begin Starts a message.
+ * @param write Appends an item. `previous` is the preceding item in the same message.
  */
-export function pages<Item>(
+export function paginate<Item>(
   items: Iterable<Item>,
   limits: Limits,
   begin: () => ByteWriter,
@@ -53,37 +52,37 @@ export function pages<Item>(
 }
 
 /**
- * Answers listings of the other side with the entries that it lacks and requests for those that are
- * missing here, after `questions`. What exceeds `limits` is left to a later exchange, which finds fewer
- * differences. The messages that are sent must not be the same ones each time: an entry that the other
- * side has replaced changes nothing until the newer one arrives here. So `turn` decides with which
- * message it begins.
+ * Responds to a peer's listings with `queries`, then requests for missing entries, then the entries
+ * that the peer lacks. Messages beyond `limits` are left to a later exchange. The selection
+ * rotates, because resending entries that the peer has superseded makes no progress until their
+ * replacements arrive.
  *
- * @param turn A different number for every answer of a session.
+ * @param rotation Selects the first message of a truncated burst. Must differ for each response in
+ *   a session.
  */
-export function answer(
+export function respondToListings(
   state: Reconcilable,
   code: number,
   limits: Limits,
-  turn: number,
-  questions: readonly Uint8Array[],
+  rotation: number,
+  queries: readonly Uint8Array[],
   listings: readonly Listing[],
 ): ReceiveResult {
   const lacking = listings.flatMap(({ ids }) =>
     ids.filter(({ high, low }) => state.index.find(high, low) < 0).map(({ low }) => low),
   );
   const messages = [
-    ...questions,
+    ...queries,
     ...requestMessages(code, lacking, limits),
-    ...entryMessages(state, code, unlisted(state, listings), limits),
+    ...entryMessages(state, code, findUnlisted(state, listings), limits),
   ];
   const { burstMessagesMax } = limits;
-  if (messages.length <= burstMessagesMax) return replied(messages);
-  const start = (mix32(turn) >>> 0) % messages.length;
-  return replied([...messages.slice(start), ...messages].slice(0, burstMessagesMax));
+  if (messages.length <= burstMessagesMax) return accepted(messages);
+  const start = (mix32(rotation) >>> 0) % messages.length;
+  return accepted([...messages.slice(start), ...messages].slice(0, burstMessagesMax));
 }
 
-function* unlisted(state: Reconcilable, listings: readonly Listing[]): Generator<number> {
+function* findUnlisted(state: Reconcilable, listings: readonly Listing[]): Generator<number> {
   for (const { from, to, ids } of listings) {
     let at = 0;
     for (const { id, slot } of state.trie.within({ from, to })) {

@@ -1,30 +1,30 @@
 /**
- * Reconciliation by comparing hash trees from the root down (Merkle 1987, "A Digital Signature Based on a
- * Conventional Encryption Function"; for anti-entropy: DeCandia et al. 2007, "Dynamo: Amazon's Highly
- * Available Key-value Store").
+ * Reconciliation by comparing hash trees from the root down (Merkle 1987, "A Digital Signature
+ * Based on a Conventional Encryption Function"; for anti-entropy: DeCandia et al. 2007, "Dynamo:
+ * Amazon's Highly Available Key-value Store").
  *
  * ```text
  * root     strategy, 3, the hash of all ids
- * hashes   strategy, 4, level, for each node: its place, the hashes of its 16 children
- * ids      strategy, 5, level, for each node: its place, the ids below it
+ * hashes   strategy, 4, level, for each node: its prefix, the hashes of its 16 children
+ * ids      strategy, 5, level, for each node: its prefix, the ids below it
  * ```
  *
- * The receiver of hashes looks at each node whose hash differs from its own. It answers with the hashes
- * one level below, or with its ids where its tree ends. The receiver of ids sends and requests entries.
- * Each answer is one level lower, so an exchange has at most as many messages as the tree has levels,
- * whatever the hashes are. A node that is empty on one side is settled at once: its entries are sent, or
- * requested by an empty list.
+ * For each node whose hash differs, the receiver responds with the child hashes, or with its IDs at
+ * a leaf. The receiver of IDs sends and requests entries. Each response descends one level, so the
+ * tree depth bounds the length of an exchange even if the hashes are wrong. A node that is empty on
+ * one side is resolved immediately: its entries are sent, or requested with an empty list.
  *
- * A node is a range of ids, and its hash ({@linkcode hashOf}) does not depend on the tree below it. So
- * the trees may differ in depth, and a session keeps no state.
+ * A node is an ID range, and its hash ({@linkcode hashOf}) is independent of the subtree's shape.
+ * The two trees may therefore differ in depth, and sessions are stateless.
  *
- * A place is the common prefix of all ids of a node: as many hexadecimal digits as its level, two per
+ * A node is identified by the common prefix of its IDs: one hex digit per level, packed two per
  * byte.
  *
  * @module
  */
 import type { ByteReader, ByteWriter } from "../crdt/bytes.ts";
 import { type EntryId, equalIds, readId, writeId } from "../crdt/entry_id.ts";
+import { BaseSession } from "./base_session.ts";
 import {
   ALL,
   byteOf,
@@ -38,17 +38,14 @@ import {
   writeIds,
 } from "./id_range.ts";
 import { EMPTY_HASH, hashOf, hashOfAll } from "./id_trie.ts";
-import { answer, type Listing, listingOf, pages } from "./listing.ts";
-import type { Reconcilable } from "./reconcilable.ts";
+import { respondToListings, type Listing, listingOf, paginate } from "./listing.ts";
 import {
   type ReceiveResult,
-  type Limits,
   MESSAGE_BYTES_MIN,
-  type SyncSession,
   type Strategy,
   STRATEGY_CODES,
 } from "./strategy.ts";
-import { receiveMessage, HEADER_BYTES, message, OWN_KINDS, refused } from "./entry_transfer.ts";
+import { HEADER_BYTES, message, OWN_KINDS, refused } from "./entry_transfer.ts";
 
 const CODE = STRATEGY_CODES.merkle;
 const ROOT = OWN_KINDS;
@@ -58,146 +55,145 @@ const IDS = OWN_KINDS + 2;
 const LEVEL_MAX = 16;
 const CHILDREN = 16;
 
-/** The level, a place, and how many ids there are. */
+/** Size of the level, prefix and ID count in a listing. */
 const LISTING_BYTES = 1 + ID_BYTES + 1;
 
 /**
- * More ids than this are not listed: they go a level deeper than the tree, so that each listing fits
- * into the smallest message. It is twice what a bucket has on average, and rarely reached.
+ * Maximum IDs per listing, chosen to fit in the smallest message. Larger buckets are split one
+ * level further, which is rare because the limit is twice the mean bucket size.
  */
 const IDS_MAX = Math.floor((MESSAGE_BYTES_MIN - HEADER_BYTES - LISTING_BYTES) / ID_BYTES);
 
-/** A node of the tree, with the lowest id that it can contain. */
-interface Place {
+/** A tree node, identified by its level and the lowest ID in its range. */
+interface Prefix {
   readonly level: number;
   readonly from: EntryId;
 }
 
-interface Found {
-  /** Nodes whose children are to be compared. */
-  readonly places: Place[];
-  /** The ids here in nodes that are small enough, or empty. */
-  readonly mine: Listing[];
-  /** Ids of the peer, where they are known. */
-  readonly theirs: Listing[];
+interface Mismatches {
+  /** Nodes whose children must be compared. */
+  readonly prefixes: Prefix[];
+  /** Local ID listings for nodes that are small enough or empty. */
+  readonly local: Listing[];
+  /** The peer's ID listings, where known. */
+  readonly remote: Listing[];
 }
 
 export const merkle: Strategy = {
   name: "merkle",
-  refuses: () => undefined,
+  unsupportedReason: () => undefined,
   createSession: (state, limits) => new MerkleSession(state, limits),
 };
 
-class MerkleSession implements SyncSession {
-  readonly #state: Reconcilable;
-  readonly #limits: Limits;
-  #turn = 0;
+class MerkleSession extends BaseSession {
+  protected override readonly code = CODE;
+  #rotation = 0;
 
-  constructor(state: Reconcilable, limits: Limits) {
-    this.#state = state;
-    this.#limits = limits;
-  }
-
-  begin(): readonly Uint8Array[] {
+  override begin(): readonly Uint8Array[] {
     const writer = message(CODE, ROOT);
-    writeId(writer, hashOfAll(this.#state.index));
+    writeId(writer, hashOfAll(this.state.index));
     return [writer.finish()];
   }
 
-  receive(bytes: Uint8Array, nowMs: number): ReceiveResult {
-    return receiveMessage(this.#state, CODE, bytes, this.#limits, nowMs, (kind, reader) => {
-      if (kind === ROOT) return this.#receiveRoot(reader);
-      if (kind === HASHES) return this.#receiveHashes(reader);
-      return kind === IDS ? this.#receiveIds(reader) : refused("malformed");
-    });
+  protected override handle(kind: number, reader: ByteReader): ReceiveResult {
+    if (kind === ROOT) return this.#receiveRoot(reader);
+    if (kind === HASHES) return this.#receiveHashes(reader);
+    return kind === IDS ? this.#receiveIds(reader) : refused("malformed");
   }
 
   #receiveRoot(reader: ByteReader): ReceiveResult {
     const hash = readId(reader);
     if (!reader.end) return refused("malformed");
-    const found: Found = { places: [], mine: [], theirs: [] };
+    const found: Mismatches = { prefixes: [], local: [], remote: [] };
     this.#compare({ level: 0, from: START }, END, hash, found);
-    return this.#answer(0, found);
+    return this.#respond(0, found);
   }
 
   #receiveHashes(reader: ByteReader): ReceiveResult {
-    const received: { place: Place; hash: EntryId; to: EntryId }[] = [];
-    const level = readPlaces(reader, LEVEL_MAX - 1, (parent) => {
+    const received: { prefix: Prefix; hash: EntryId; to: EntryId }[] = [];
+    const level = readPrefixes(reader, LEVEL_MAX - 1, (parent) => {
       for (let digit = 0; digit < CHILDREN; digit++) {
-        const place = { level: parent.level + 1, from: childOf(parent, digit) };
-        received.push({ place, to: childOf(parent, digit + 1), hash: readId(reader) });
+        const prefix = { level: parent.level + 1, from: childOf(parent, digit) };
+        received.push({ prefix, to: childOf(parent, digit + 1), hash: readId(reader) });
       }
     });
     if (level === undefined) return refused("malformed");
-    const found: Found = { places: [], mine: [], theirs: [] };
-    for (const { place, to, hash } of received) this.#compare(place, to, hash, found);
-    return this.#answer(level + 1, found);
+    const found: Mismatches = { prefixes: [], local: [], remote: [] };
+    for (const { prefix, to, hash } of received) this.#compare(prefix, to, hash, found);
+    return this.#respond(level + 1, found);
   }
 
   #receiveIds(reader: ByteReader): ReceiveResult {
-    const theirs: Listing[] = [];
-    const level = readPlaces(reader, LEVEL_MAX, (place) => {
-      const range = rangeOf(place);
-      theirs.push({ ...range, ids: readIds(reader, range) });
+    const remote: Listing[] = [];
+    const level = readPrefixes(reader, LEVEL_MAX, (prefix) => {
+      const range = rangeOf(prefix);
+      remote.push({ ...range, ids: readIds(reader, range) });
     });
     if (level === undefined) return refused("malformed");
-    return this.#answer(level, { places: [], mine: [], theirs });
+    return this.#respond(level, { prefixes: [], local: [], remote });
   }
 
-  #compare(place: Place, to: EntryId, theirs: EntryId, found: Found): void {
-    const { trie } = this.#state;
-    const range = { from: place.from, to };
+  #compare(prefix: Prefix, to: EntryId, remote: EntryId, found: Mismatches): void {
+    const { trie } = this.state;
+    const range = { from: prefix.from, to };
     const sum = trie.sum(range);
-    if (equalIds(hashOf(sum), theirs)) return;
-    if (equalIds(theirs, EMPTY_HASH)) {
-      found.theirs.push({ ...range, ids: [] });
-    } else if (sum.count === 0 || (place.level >= trie.depth && sum.count <= IDS_MAX)) {
-      found.mine.push(listingOf(this.#state, range));
-    } else found.places.push(place);
+    if (equalIds(hashOf(sum), remote)) return;
+    if (equalIds(remote, EMPTY_HASH)) {
+      found.remote.push({ ...range, ids: [] });
+    } else if (sum.count === 0 || (prefix.level >= trie.depth && sum.count <= IDS_MAX)) {
+      found.local.push(listingOf(this.state, range));
+    } else found.prefixes.push(prefix);
   }
 
-  /** @param level Of what was found. */
-  #answer(level: number, found: Found): ReceiveResult {
+  /** @param level Tree level of the nodes in `found`. */
+  #respond(level: number, found: Mismatches): ReceiveResult {
     const begin = (kind: number) => () => message(CODE, kind).fixed(level, 1);
-    const questions = [
-      ...pages(found.places, this.#limits, begin(HASHES), (writer, place) => {
-        writePlace(writer, place);
+    const queries = [
+      ...paginate(found.prefixes, this.limits, begin(HASHES), (writer, prefix) => {
+        writePrefix(writer, prefix);
         for (let digit = 0; digit < CHILDREN; digit++) {
-          const range = { from: childOf(place, digit), to: childOf(place, digit + 1) };
-          writeId(writer, hashOf(this.#state.trie.sum(range)));
+          const range = { from: childOf(prefix, digit), to: childOf(prefix, digit + 1) };
+          writeId(writer, hashOf(this.state.trie.sum(range)));
         }
       }),
-      ...pages(found.mine, this.#limits, begin(IDS), (writer, listing) => {
-        writePlace(writer, { level, from: listing.from });
+      ...paginate(found.local, this.limits, begin(IDS), (writer, listing) => {
+        writePrefix(writer, { level, from: listing.from });
         writeIds(writer, listing, listing.ids);
       }),
     ];
-    return answer(this.#state, CODE, this.#limits, this.#turn++, questions, found.theirs);
+    return respondToListings(
+      this.state,
+      CODE,
+      this.limits,
+      this.#rotation++,
+      queries,
+      found.remote,
+    );
   }
 }
 
-/** The lowest id of a child; that of child 16 is where the place ends. */
-function childOf({ level, from }: Place, digit: number): EntryId {
+/** Returns the lowest ID of child `digit`. Digit 16 gives the end of the parent's range. */
+function childOf({ level, from }: Prefix, digit: number): EntryId {
   if (level < 8) return { high: from.high + digit * 2 ** (28 - 4 * level), low: 0 };
   const low = from.low + digit * 2 ** (60 - 4 * level);
   return low < END.high ? { high: from.high, low } : { high: from.high + 1, low: 0 };
 }
 
-function rangeOf(place: Place): IdRange {
-  if (place.level === 0) return ALL;
-  const { level, from } = place;
+function rangeOf(prefix: Prefix): IdRange {
+  if (prefix.level === 0) return ALL;
+  const { level, from } = prefix;
   return { from, to: childOf({ level: level - 1, from }, 1) };
 }
 
-function writePlace(writer: ByteWriter, { level, from }: Place): void {
+function writePrefix(writer: ByteWriter, { level, from }: Prefix): void {
   for (let position = 0; position < level / 2; position++) writer.fixed(byteOf(from, position), 1);
 }
 
-function readPlace(reader: ByteReader, level: number): Place {
+function readPrefix(reader: ByteReader, level: number): Prefix {
   let from = START;
   for (let position = 0; position < level / 2; position++) {
     const byte = reader.fixed(1);
-    // The lower digit of the last byte of an odd level belongs to the level below.
+    // At an odd level, the low digit of the last byte is padding and must be zero.
     if (position + 1 > level / 2 && byte % CHILDREN > 0) reader.fail();
     from = withByte(from, position, byte);
   }
@@ -205,24 +201,23 @@ function readPlace(reader: ByteReader, level: number): Place {
 }
 
 /**
- * Reads the level of a message and its places, of which there is at least one; `read` reads what
- * follows each.
+ * Reads a message's level and one or more prefixes, calling `read` for the payload after each.
  *
- * @returns The level; `undefined` when the message is malformed.
+ * @returns The level, or `undefined` if the message is malformed.
  */
-function readPlaces(
+function readPrefixes(
   reader: ByteReader,
   levelMax: number,
-  read: (place: Place) => void,
+  read: (prefix: Prefix) => void,
 ): number | undefined {
   const level = reader.fixed(1);
-  if (level > levelMax || reader.left === 0) return undefined;
-  let before: Place | undefined;
-  while (reader.left > 0) {
-    const place = readPlace(reader, level);
-    if (before !== undefined && compareIds(place.from, before.from) <= 0) reader.fail();
-    read(place);
-    before = place;
+  if (level > levelMax || reader.remaining === 0) return undefined;
+  let before: Prefix | undefined;
+  while (reader.remaining > 0) {
+    const prefix = readPrefix(reader, level);
+    if (before !== undefined && compareIds(prefix.from, before.from) <= 0) reader.fail();
+    read(prefix);
+    before = prefix;
   }
   return reader.end ? level : undefined;
 }

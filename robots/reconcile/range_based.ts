@@ -1,24 +1,25 @@
 /**
- * Range-based set reconciliation (Meyer 2023, "Range-Based Set Reconciliation", arXiv 2212.13567): both
- * sides compare hashes of ranges of ids. A range that differs is split into parts with equally many ids,
- * until it is small enough to list the ids.
+ * Range-based set reconciliation (Meyer 2023, "Range-Based Set Reconciliation", arXiv 2212.13567).
+ * Both sides compare hashes of ID ranges. A differing range is recursively split into parts with
+ * equal ID counts until it is small enough to list.
  *
  * ```text
- * ranges   strategy, 3, ranges in ascending order from the lowest id on: end, content
- * end      one byte: content + 3 (first bytes shared with the bound before + 9 bytes of this bound),
- *          then the bytes not shared; trailing zeros are omitted, no bytes at all are the end of all ids
- * content  0, none: the range is equal, or not compared; 1, its hash; 2, its ids
+ * ranges   strategy, 3, then for each range in ascending order: end, content
+ * end      one byte: content type + 3 * (prefix length shared with the previous bound + 9 * length),
+ *          then the unshared bytes without trailing zeros; length 0 means the end of the ID space
+ * content  0 = none (equal or not compared), 1 = hash, 2 = IDs
  * ```
  *
- * The receiver of a hash that differs from its own answers for this range alone: with the hashes of eight
- * parts, or with its ids. The receiver of ids sends and requests entries. So an exchange ends after about
- * log8 n messages, whatever the hashes are; after twice as many if each side has its ids where the other
- * one has none. A range that is empty on one side is settled at once. A session keeps no state.
+ * For each differing hash, the receiver responds with the hashes of eight subranges or with its
+ * IDs. The receiver of IDs sends and requests entries. An exchange ends after about log8(n)
+ * messages even if the hashes are wrong, or twice as many if the two sides occupy disjoint ranges.
+ * A range that is empty on one side is resolved immediately. Sessions are stateless.
  *
  * @module
  */
 import type { ByteReader, ByteWriter } from "../crdt/bytes.ts";
 import { type EntryId, equalIds, readId, writeId } from "../crdt/entry_id.ts";
+import { BaseSession } from "./base_session.ts";
 import {
   ALL,
   byteOf,
@@ -29,33 +30,26 @@ import {
   readIds,
   sharedBytes,
   START,
-  truncated,
+  truncateId,
   withByte,
   writeIds,
 } from "./id_range.ts";
 import { EMPTY_HASH, hashOf, hashOfAll } from "./id_trie.ts";
-import { answer, type Listing, listingOf, pages } from "./listing.ts";
-import type { Reconcilable } from "./reconcilable.ts";
-import {
-  type ReceiveResult,
-  type Limits,
-  type SyncSession,
-  type Strategy,
-  STRATEGY_CODES,
-} from "./strategy.ts";
-import { receiveMessage, message, OWN_KINDS, refused } from "./entry_transfer.ts";
+import { respondToListings, type Listing, listingOf, paginate } from "./listing.ts";
+import { type ReceiveResult, type Strategy, STRATEGY_CODES } from "./strategy.ts";
+import { message, OWN_KINDS, refused } from "./entry_transfer.ts";
 
 const CODE = STRATEGY_CODES.range_based;
 const RANGES = OWN_KINDS;
 
-/** Parts of a split range: more would save round trips and cost bytes. */
+/** Branching factor. A higher value saves round trips but costs more bytes. */
 const PARTS = 8;
 
-/** So few ids take fewer bytes than eight hashes and then some of the ids. */
+/** Listing up to this many IDs is cheaper than splitting the range again. */
 const IDS_MAX = 16;
 
-/** What a message contains about a range. */
-const NOTHING = 0;
+/** Content types of a range in a message. */
+const SKIP = 0;
 const HASH = 1;
 const IDS = 2;
 const KINDS = 3;
@@ -66,53 +60,45 @@ type Claim =
 
 export const rangeBased: Strategy = {
   name: "range_based",
-  refuses: () => undefined,
+  unsupportedReason: () => undefined,
   createSession: (state, limits) => new RangeBasedSession(state, limits),
 };
 
-class RangeBasedSession implements SyncSession {
-  readonly #state: Reconcilable;
-  readonly #limits: Limits;
-  #turn = 0;
+class RangeBasedSession extends BaseSession {
+  protected override readonly code = CODE;
+  #rotation = 0;
 
-  constructor(state: Reconcilable, limits: Limits) {
-    this.#state = state;
-    this.#limits = limits;
+  override begin(): readonly Uint8Array[] {
+    return this.#write([{ ...ALL, kind: HASH, hash: hashOfAll(this.state.index) }]);
   }
 
-  begin(): readonly Uint8Array[] {
-    return this.#write([{ ...ALL, kind: HASH, hash: hashOfAll(this.#state.index) }]);
+  protected override handle(kind: number, reader: ByteReader): ReceiveResult {
+    const claims = kind === RANGES ? readClaims(reader) : undefined;
+    return claims === undefined ? refused("malformed") : this.#respond(claims);
   }
 
-  receive(bytes: Uint8Array, nowMs: number): ReceiveResult {
-    return receiveMessage(this.#state, CODE, bytes, this.#limits, nowMs, (kind, reader) => {
-      const claims = kind === RANGES ? readClaims(reader) : undefined;
-      return claims === undefined ? refused("malformed") : this.#answer(claims);
-    });
-  }
-
-  #answer(claims: readonly Claim[]): ReceiveResult {
-    const mine: Claim[] = [];
-    const theirs: Listing[] = [];
+  #respond(claims: readonly Claim[]): ReceiveResult {
+    const local: Claim[] = [];
+    const remote: Listing[] = [];
     for (const claim of claims) {
-      if (claim.kind === IDS) theirs.push(claim);
-      else this.#compare(claim, claim.hash, mine, theirs);
+      if (claim.kind === IDS) remote.push(claim);
+      else this.#compare(claim, claim.hash, local, remote);
     }
-    const questions = this.#write(mine);
-    return answer(this.#state, CODE, this.#limits, this.#turn++, questions, theirs);
+    const queries = this.#write(local);
+    return respondToListings(this.state, CODE, this.limits, this.#rotation++, queries, remote);
   }
 
-  #compare({ from, to }: IdRange, hash: EntryId, mine: Claim[], theirs: Listing[]): void {
-    const sum = this.#state.trie.sum({ from, to });
+  #compare({ from, to }: IdRange, hash: EntryId, local: Claim[], remote: Listing[]): void {
+    const sum = this.state.trie.sum({ from, to });
     if (equalIds(hashOf(sum), hash)) return;
-    if (equalIds(hash, EMPTY_HASH)) theirs.push({ from, to, ids: [] });
-    else if (sum.count > IDS_MAX) mine.push(...this.#split({ from, to }, sum.count));
-    else mine.push({ ...listingOf(this.#state, { from, to }), kind: IDS });
+    if (equalIds(hash, EMPTY_HASH)) remote.push({ from, to, ids: [] });
+    else if (sum.count > IDS_MAX) local.push(...this.#split({ from, to }, sum.count));
+    else local.push({ ...listingOf(this.state, { from, to }), kind: IDS });
   }
 
-  /** Parts of `range`, which has `count` ids here, with equally many in each. */
+  /** Splits `range`, which contains `count` local IDs, into parts with equal counts. */
   #split(range: IdRange, count: number): Claim[] {
-    const { trie } = this.#state;
+    const { trie } = this.state;
     const first = trie.rank(range.from);
     const parts: Claim[] = [];
     let { from } = range;
@@ -125,39 +111,41 @@ class RangeBasedSession implements SyncSession {
     return parts;
   }
 
-  /** The shortest bound with exactly `rank` ids before it; there is one before and one behind it. */
+  /**
+   * Returns the shortest bound with exactly `rank` IDs below it. There must be an ID on each side.
+   */
   #boundAt(rank: number): EntryId {
-    const before = this.#state.trie.at(rank - 1);
-    const behind = this.#state.trie.at(rank);
-    return truncated(behind, sharedBytes(before, behind) + 1);
+    const before = this.state.trie.at(rank - 1);
+    const after = this.state.trie.at(rank);
+    return truncateId(after, sharedBytes(before, after) + 1);
   }
 
   #write(claims: readonly Claim[]): Uint8Array[] {
-    return pages(claims, this.#limits, () => message(CODE, RANGES), writeClaim);
+    return paginate(claims, this.limits, () => message(CODE, RANGES), writeClaim);
   }
 }
 
-/** @param previous The claim before it in the same message. */
+/** @param previous The preceding claim in the same message. */
 function writeClaim(writer: ByteWriter, claim: Claim, previous: Claim | undefined): void {
   const reached = previous?.to ?? START;
-  if (!equalIds(reached, claim.from)) writeBound(writer, NOTHING, reached, claim.from);
+  if (!equalIds(reached, claim.from)) writeBound(writer, SKIP, reached, claim.from);
   writeBound(writer, claim.kind, claim.from, claim.to);
   if (claim.kind === HASH) writeId(writer, claim.hash);
   else writeIds(writer, claim, claim.ids);
 }
 
-/** @returns `undefined` when they are malformed. */
+/** Decodes the ranges in a message. Returns `undefined` if the message is malformed. */
 function readClaims(reader: ByteReader): Claim[] | undefined {
   const claims: Claim[] = [];
   let from = START;
   let skipped = false;
-  while (reader.left > 0) {
+  while (reader.remaining > 0) {
     const { kind, to } = readBound(reader, from);
-    if (from === END || compareIds(to, from) <= 0 || (skipped && kind === NOTHING)) reader.fail();
+    if (from === END || compareIds(to, from) <= 0 || (skipped && kind === SKIP)) reader.fail();
     if (kind === HASH) claims.push({ from, to, kind, hash: readId(reader) });
     if (kind === IDS) claims.push({ from, to, kind, ids: readIds(reader, { from, to }) });
     from = to;
-    skipped = kind === NOTHING;
+    skipped = kind === SKIP;
   }
   return reader.end && !skipped && claims.length > 0 ? claims : undefined;
 }
@@ -177,7 +165,7 @@ function readBound(reader: ByteReader, before: EntryId): { kind: number; to: Ent
   const shared = lengths % (ID_BYTES + 1);
   const bytes = Math.floor(lengths / (ID_BYTES + 1));
   if (lengths === 0) return { kind, to: END };
-  let to = truncated(before, shared);
+  let to = truncateId(before, shared);
   for (let position = shared; position < bytes; position++) {
     to = withByte(to, position, reader.fixed(1));
   }
@@ -186,7 +174,7 @@ function readBound(reader: ByteReader, before: EntryId): { kind: number; to: Ent
   return { kind, to };
 }
 
-/** How many bytes `bound` needs, and how many of them are those of the bound before. */
+/** Returns the length of `bound` in bytes and the length of the prefix it shares with `before`. */
 function lengthsOf(before: EntryId, bound: EntryId): { shared: number; bytes: number } {
   if (bound.high === END.high) return { shared: 0, bytes: 0 };
   let bytes = ID_BYTES;

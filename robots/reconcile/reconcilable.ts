@@ -1,6 +1,6 @@
 /**
- * The state of one replica as strategies see it: its entries, indexes of their ids, and `merge`, the only
- * way in for entries of peers.
+ * Adapter between a CRDT and the reconciliation strategies. All entries from peers pass through
+ * `merge`.
  *
  * @module
  */
@@ -10,55 +10,62 @@ import { DifferenceSketch } from "./difference_sketch.ts";
 import { EntryIndex } from "./entry_index.ts";
 import { IdTrie } from "./id_trie.ts";
 
-export type Merged =
+/** Result of {@linkcode Reconcilable.merge}. `items` is the number of new entries. */
+export type MergeResult =
   | {
       readonly kind: "merged";
       readonly items: number;
-      /** Entries with stamps that no honest node can have reached yet. */
+      /** Number of entries rejected for timestamps impossibly far in the future. */
       readonly ahead: number;
-      /** Entries that contradict an immutable one. */
+      /** Number of entries that conflict with an immutable entry. */
       readonly contradictions: number;
     }
-  /** Some are not entries of this type, or share a key: none was joined. */
+  /** An entry was malformed or a key was duplicated. Nothing was joined. */
   | { readonly kind: "malformed" };
 
+/** A CRDT together with the ID indexes that reconciliation strategies need. */
 export class Reconcilable {
+  /** The wrapped CRDT. */
   readonly entries: Entries;
+  /** Index of all entry IDs. */
   readonly index: EntryIndex;
   #trie: IdTrie | undefined;
   #symbols: CodedSymbols | undefined;
   #sketch: DifferenceSketch | undefined;
 
-  /** Watches `entries`, which must have no other watcher. */
+  /** Indexes `entries` and watches it for changes. It must have no other watcher. */
   constructor(entries: Entries) {
     this.entries = entries;
     this.index = new EntryIndex(entries);
   }
 
-  /** The ids as a tree: built on first use and then kept up to date, as are the next two. */
+  /** ID trie for range queries. Built on first use and then maintained incrementally. */
   get trie(): IdTrie {
     return (this.#trie ??= new IdTrie(this.index));
   }
 
+  /** RIBLT coded symbols. Built on first use. */
   get symbols(): CodedSymbols {
     return (this.#symbols ??= new CodedSymbols(this.index));
   }
 
-  /** From this a peer estimates how many entries differ. */
+  /** Sketch for estimating the size of a difference. Built on first use. */
   get sketch(): DifferenceSketch {
     return (this.#sketch ??= new DifferenceSketch(this.index));
   }
 
-  /** The canonical bytes of the entry in `slot` of the index. */
+  /** Returns the encoded entry in index slot `slot`, which must be occupied. */
   entryAt(slot: number): Uint8Array {
     return this.entries.entry(this.index.keyAt(slot)!)!;
   }
 
   /**
-   * Joins the entries of one message. One that contradicts the state is skipped, because it must not keep
-   * the others out for ever. If any is malformed, none is joined.
+   * Joins the entries of one message. Conflicting entries are skipped so that they cannot block the
+   * others indefinitely. If any entry is malformed, none is joined.
+   *
+   * @param nowMs Local time in Unix milliseconds.
    */
-  merge(entries: readonly Uint8Array[], nowMs: number): Merged {
+  merge(entries: readonly Uint8Array[], nowMs: number): MergeResult {
     const keys = new Set<string>();
     for (const entry of entries) {
       const key = this.entries.keyOf(entry);

@@ -1,43 +1,37 @@
 /**
- * Reconciliation by rateless invertible Bloom lookup tables (Yang, Gilad and Alizadeh 2024, "Practical
- * Rateless Set Reconciliation"): close to the theoretical minimum of bytes for any size of the states.
+ * Reconciliation by rateless invertible Bloom lookup tables (Yang, Gilad and Alizadeh 2024,
+ * "Practical Rateless Set Reconciliation"). Traffic is close to the theoretical minimum regardless
+ * of state size.
  *
- * The side that begins sends a sketch of its state. The peer estimates from it how many entries differ,
- * and answers with as many coded symbols as are probably needed. If they are not enough, more are
- * requested. The peer keeps no state; symbols that have arrived stay useful while its entries do not
- * change.
+ * The initiator sends a sketch of its state. The responder estimates the size of the difference and
+ * replies with the number of coded symbols likely to decode it. The initiator requests more if
+ * needed. The responder is stateless, and its symbols remain valid until its entries change.
  *
  * ```text
- * open     strategy, 3, how many entries, digest, sketch
- * more     strategy, 4, how many entries, digest of the peer's state, estimate of the symbols needed in
- *          all, ranges of symbols: how many to skip, how many to send
- * symbols  strategy, 5, digest, how many entries, index of the first symbol, estimate of the symbols
- *          needed in all, how many messages still follow, symbols
+ * open     strategy, 3, entry count, digest, sketch
+ * more     strategy, 4, entry count, responder's digest, estimated total symbols,
+ *          symbol ranges as (skip, length) pairs
+ * symbols  strategy, 5, digest, entry count, first symbol index, estimated total symbols,
+ *          messages remaining in the burst, symbols
  * ```
  *
  * @module
  */
 import type { ByteReader } from "../crdt/bytes.ts";
 import { type EntryId, equalIds, readId, writeId } from "../crdt/entry_id.ts";
+import { BaseSession } from "./base_session.ts";
 import { SYMBOL_BYTES, SYMBOLS_MAX } from "./coded_symbols.ts";
 import { readSketch } from "./difference_sketch.ts";
 import type { Reconcilable } from "./reconcilable.ts";
 import { type Difference, RibltDecoder, type SymbolRange } from "./riblt_decoder.ts";
-import {
-  type ReceiveResult,
-  type Limits,
-  type SyncSession,
-  type Strategy,
-  STRATEGY_CODES,
-} from "./strategy.ts";
+import { type ReceiveResult, type Limits, type Strategy, STRATEGY_CODES } from "./strategy.ts";
 import {
   entryMessages,
-  receiveMessage,
   HEADER_BYTES,
   message,
   OWN_KINDS,
   refused,
-  replied,
+  accepted,
   NO_REPLY,
   requestMessages,
 } from "./entry_transfer.ts";
@@ -47,98 +41,100 @@ const OPEN = OWN_KINDS;
 const MORE = OWN_KINDS + 1;
 const SYMBOLS = OWN_KINDS + 2;
 
-/** Digest, number of entries, and three numbers up to {@linkcode SYMBOLS_MAX}. */
+/** Header size: digest, entry count, and three varints up to {@linkcode SYMBOLS_MAX}. */
 const SYMBOLS_HEADER_BYTES = HEADER_BYTES + 8 + 8 + 3 * 4;
 
-/** Ranges in one request: as many as a burst of messages can have holes. */
+/** Maximum ranges per request, enough to cover every gap in one burst. */
 const RANGES_MAX = 16;
 
 /**
- * The estimate is off by 18 %: with a tenth more, two of three first answers are enough. Many
- * differences take fewer symbols each, which leaves room for more: with two fifths nearly all are.
+ * Safety margins for the sketch's 18% standard error. With 10%, two out of three first responses
+ * decode. Large differences need fewer symbols per entry and can afford 40%, with which nearly all
+ * decode.
  */
-const MARGIN_OF_FEW = 0.1;
-const MARGIN_OF_MANY = 0.4;
+const MARGIN_SMALL = 0.1;
+const MARGIN_LARGE = 0.4;
 const MANY_DIFFERENCES = 10_000;
 
-/** If the peer changes more often than this within an exchange, the next exchange tries again. */
+/** Maximum decoder restarts caused by peer changes before deferring to the next exchange. */
 const RESTARTS_MAX = 8;
 
-/** When symbols were not enough: an eighth more, and at least this many. */
+/**
+ * Minimum number of extra symbols to request after a failed decode. The usual increment is one
+ * eighth.
+ */
 const MORE_MIN = 8;
 
 /**
- * Beyond twice the number of all entries there is nothing that could still be undecided: two ids that
- * differ are in the same ones of so many symbols with a probability below 10^-10.
+ * Symbols allowed beyond twice the total entry count. More would not help: the probability that two
+ * IDs map to the same indexes among this many symbols is below 10^-10.
  */
 const SYMBOLS_SPARE = 1024;
 
 export const riblt: Strategy = {
   name: "riblt",
-  refuses: () => undefined,
+  unsupportedReason: () => undefined,
   createSession: (state, limits) => new RibltSession(state, limits),
 };
 
 /**
- * How many symbols are enough for this many differences in three of four cases or more: two for
- * each of ten, 1.52 for each of a hundred, and down to 1.35 for very many. Fitted to measurements,
- * which agree with the paper.
+ * Returns the number of symbols that decodes `differences` at least 75% of the time: 2 per
+ * difference for 10, 1.52 for 100, and 1.35 asymptotically. Fitted to measurements that agree with
+ * the paper.
  */
 export function symbolsFor(differences: number): number {
   return Math.ceil(1.35 * differences + 1.5 * Math.sqrt(differences) + 2);
 }
 
-/** The number of differences to expect so that the first answer is usually enough. */
+/** Adds a safety margin to a difference estimate so that the first response usually decodes. */
 function withMargin(estimate: number): number {
   const many = Math.sqrt(Math.min(1, estimate / MANY_DIFFERENCES));
-  return estimate * (1 + MARGIN_OF_FEW + many * (MARGIN_OF_MANY - MARGIN_OF_FEW));
+  return estimate * (1 + MARGIN_SMALL + many * (MARGIN_LARGE - MARGIN_SMALL));
 }
 
-/** The most symbols that may be requested. */
-function symbolsMax(entriesHere: number, entriesThere: number): number {
-  return Math.min(SYMBOLS_MAX, 2 * (entriesHere + entriesThere) + SYMBOLS_SPARE);
+/** Returns the maximum number of symbols that may be requested. */
+function symbolsMax(localCount: number, remoteCount: number): number {
+  return Math.min(SYMBOLS_MAX, 2 * (localCount + remoteCount) + SYMBOLS_SPARE);
 }
 
-class RibltSession implements SyncSession {
-  readonly #state: Reconcilable;
-  readonly #limits: Limits;
-  readonly #symbolsEach: number;
-  /** Whether symbols are awaited. */
-  #asking = false;
+class RibltSession extends BaseSession {
+  protected override readonly code = CODE;
+  readonly #symbolsPerMessage: number;
+  /** Whether a symbol request is outstanding. */
+  #awaitingSymbols = false;
   #decoder: RibltDecoder | undefined;
   /** The peer's estimate of the symbols needed. */
   #needed = 0;
-  /** How often the peer has changed since the exchange began. */
+  /** Number of times the peer's state has changed during this exchange. */
   #restarts = 0;
-  /** How many entries were requested last time. */
+  /** Number of entries in the previous request. */
   #requested = Infinity;
 
   constructor(state: Reconcilable, limits: Limits) {
-    this.#state = state;
-    this.#limits = limits;
-    this.#symbolsEach = Math.floor((limits.messageBytesMax - SYMBOLS_HEADER_BYTES) / SYMBOL_BYTES);
+    super(state, limits);
+    this.#symbolsPerMessage = Math.floor(
+      (limits.messageBytesMax - SYMBOLS_HEADER_BYTES) / SYMBOL_BYTES,
+    );
   }
 
-  begin(): readonly Uint8Array[] {
+  override begin(): readonly Uint8Array[] {
     const difference = this.#decode();
-    // A large difference arrives in pieces, and the rest is known already. But if a request has brought
-    // nothing, the peer may have changed, so the states are compared again.
-    if (difference !== undefined && difference.want.length < this.#requested) {
+    // A large difference is transferred in batches without new symbols. If the last request made no
+    // progress, the peer may have changed, so compare the states again.
+    if (difference !== undefined && difference.toRequest.length < this.#requested) {
       const replies = this.#transfer(difference);
       if (replies.length > 0) return replies;
     }
-    if (difference !== undefined || this.#isExhausted()) this.#forget();
-    this.#asking = true;
+    if (difference !== undefined || this.#isExhausted()) this.#reset();
+    this.#awaitingSymbols = true;
     this.#restarts = 0;
     return [this.#request()];
   }
 
-  receive(bytes: Uint8Array, nowMs: number): ReceiveResult {
-    return receiveMessage(this.#state, CODE, bytes, this.#limits, nowMs, (kind, reader) => {
-      if (kind === OPEN) return this.#opened(reader);
-      if (kind === MORE) return this.#continued(reader);
-      return kind === SYMBOLS ? this.#learn(reader) : refused("malformed");
-    });
+  protected override handle(kind: number, reader: ByteReader): ReceiveResult {
+    if (kind === OPEN) return this.#receiveOpen(reader);
+    if (kind === MORE) return this.#receiveMore(reader);
+    return kind === SYMBOLS ? this.#receiveSymbols(reader) : refused("malformed");
   }
 
   #request(): Uint8Array {
@@ -146,21 +142,21 @@ class RibltSession implements SyncSession {
   }
 
   #open(): Uint8Array {
-    const { index, sketch } = this.#state;
+    const { index, sketch } = this.state;
     const writer = message(CODE, OPEN).number(index.count);
     writeId(writer, index.digest);
     sketch.write(writer);
     return writer.finish();
   }
 
-  /** Requests symbols that were lost; if none were, the next ones. */
+  /** Requests lost symbols, or the next symbols if none were lost. */
   #more(decoder: RibltDecoder): Uint8Array {
     const { end, digest } = decoder;
     const gaps = decoder.gaps(RANGES_MAX);
     const more = gaps.length > 0 ? 0 : end + Math.max(MORE_MIN, Math.ceil(end / 8));
-    this.#needed = Math.min(this.#most(decoder), Math.max(this.#needed, more));
+    this.#needed = Math.min(this.#symbolLimit(decoder), Math.max(this.#needed, more));
     const ranges = gaps.length > 0 ? gaps : [{ from: end, to: this.#needed }];
-    const writer = message(CODE, MORE).number(this.#state.index.count);
+    const writer = message(CODE, MORE).number(this.state.index.count);
     writeId(writer, digest);
     writer.number(this.#needed);
     let at = 0;
@@ -171,54 +167,54 @@ class RibltSession implements SyncSession {
     return writer.finish();
   }
 
-  #opened(reader: ByteReader): ReceiveResult {
-    const { index, sketch } = this.#state;
+  #receiveOpen(reader: ByteReader): ReceiveResult {
+    const { index, sketch } = this.state;
     const count = reader.number();
     const digest = readId(reader);
-    const theirs = readSketch(reader);
+    const remote = readSketch(reader);
     if (!reader.end) return refused("malformed");
     if (equalIds(digest, index.digest)) return NO_REPLY;
     const differences = Math.max(
-      withMargin(sketch.estimate(theirs)),
+      withMargin(sketch.estimate(remote)),
       Math.abs(index.count - count),
     );
     const needed = Math.min(symbolsMax(index.count, count), symbolsFor(differences));
-    return replied(this.#burst([{ from: 0, to: needed }], needed));
+    return accepted(this.#burst([{ from: 0, to: needed }], needed));
   }
 
-  #continued(reader: ByteReader): ReceiveResult {
-    const { index } = this.#state;
+  #receiveMore(reader: ByteReader): ReceiveResult {
+    const { index } = this.state;
     const count = reader.number();
     const digest = readId(reader);
     const needed = reader.number();
     const ranges: SymbolRange[] = [];
     let end = 0;
-    while (reader.left > 0 && ranges.length < RANGES_MAX) {
+    while (reader.remaining > 0 && ranges.length < RANGES_MAX) {
       const from = end + reader.number();
       end = from + reader.number();
       if (end === from) reader.fail();
       ranges.push({ from, to: end });
     }
     if (!reader.end || ranges.length === 0) return refused("malformed");
-    const most = symbolsMax(index.count, count);
-    // Symbols of two states cannot be combined.
+    const limit = symbolsMax(index.count, count);
+    // The state has changed, and symbols from different states cannot be combined, so restart at 0.
     if (!equalIds(digest, index.digest)) {
-      const anew = Math.min(needed, most);
-      return replied(this.#burst([{ from: 0, to: anew }], anew));
+      const restartCount = Math.min(needed, limit);
+      return accepted(this.#burst([{ from: 0, to: restartCount }], restartCount));
     }
-    if (Math.max(needed, end) > most) return refused("contradictory");
-    return replied(this.#burst(ranges, needed));
+    if (Math.max(needed, end) > limit) return refused("contradictory");
+    return accepted(this.#burst(ranges, needed));
   }
 
   #burst(ranges: readonly SymbolRange[], needed: number): Uint8Array[] {
     const parts: SymbolRange[] = [];
     for (const range of ranges) {
-      for (let from = range.from; from < range.to; from += this.#symbolsEach) {
-        if (parts.length === this.#limits.burstMessagesMax) break;
-        parts.push({ from, to: Math.min(range.to, from + this.#symbolsEach) });
+      for (let from = range.from; from < range.to; from += this.#symbolsPerMessage) {
+        if (parts.length === this.limits.burstMessagesMax) break;
+        parts.push({ from, to: Math.min(range.to, from + this.#symbolsPerMessage) });
       }
     }
-    const { index, symbols } = this.#state;
+    const { index, symbols } = this.state;
     return parts.map(({ from, to }, i) => {
       const writer = message(CODE, SYMBOLS);
       writeId(writer, index.digest);
@@ -232,39 +228,39 @@ class RibltSession implements SyncSession {
     });
   }
 
-  /** Adds symbols to the decoder. `reader` is positioned after the kind of message. */
-  #learn(reader: ByteReader): ReceiveResult {
+  /** Adds received symbols to the decoder. `reader` must be positioned after the header. */
+  #receiveSymbols(reader: ByteReader): ReceiveResult {
     const digest = readId(reader);
     const count = reader.number();
     const from = reader.number();
     const needed = reader.number();
     const following = reader.number();
-    const to = from + reader.left / SYMBOL_BYTES;
+    const to = from + reader.remaining / SYMBOL_BYTES;
     if (!reader.ok || !Number.isSafeInteger(to) || to === from) return refused("malformed");
-    if (!this.#asking) return NO_REPLY;
+    if (!this.#awaitingSymbols) return NO_REPLY;
     const decoder = this.#decoderOf(digest, count);
-    const most = this.#most(decoder);
-    // Only as much memory as a burst could have filled, had no message of it been lost.
-    const reach = decoder.end + this.#symbolsEach * this.#limits.burstMessagesMax;
+    const limit = this.#symbolLimit(decoder);
+    // Bound allocation to what one complete burst could have delivered.
+    const reach = decoder.end + this.#symbolsPerMessage * this.limits.burstMessagesMax;
     if (
       count !== decoder.count ||
-      to > Math.min(most, reach) ||
+      to > Math.min(limit, reach) ||
       !decoder.read(reader, { from, to })
     ) {
-      this.#forget();
+      this.#reset();
       return refused("contradictory");
     }
     this.#needed = Math.max(this.#needed, needed);
     if (following > 0 || decoder.untried === 0) return NO_REPLY;
     const difference = this.#decode();
-    if (difference !== undefined) return replied(this.#transfer(difference));
+    if (difference !== undefined) return accepted(this.#transfer(difference));
     if (this.#restarts > RESTARTS_MAX) return NO_REPLY;
-    if (!this.#isExhausted()) return replied([this.#request()]);
-    this.#forget();
+    if (!this.#isExhausted()) return accepted([this.#request()]);
+    this.#reset();
     return refused("contradictory");
   }
 
-  /** The decoder for this state of the peer; one for another state is dropped. */
+  /** Returns the decoder for the peer state `digest`, replacing a decoder for any other state. */
   #decoderOf(digest: EntryId, count: number): RibltDecoder {
     if (this.#decoder !== undefined && equalIds(this.#decoder.digest, digest)) return this.#decoder;
     if (this.#decoder !== undefined) this.#restarts += 1;
@@ -273,37 +269,39 @@ class RibltSession implements SyncSession {
     return this.#decoder;
   }
 
-  #most({ count }: RibltDecoder): number {
-    return symbolsMax(this.#state.index.count, count);
+  #symbolLimit({ count }: RibltDecoder): number {
+    return symbolsMax(this.state.index.count, count);
   }
 
-  /** Whether no more symbols may be requested: all are here, or entries are gone. */
+  /**
+   * Returns whether the symbol limit is reached. The limit shrinks when local entries are removed.
+   */
   #isExhausted(): boolean {
     if (this.#decoder === undefined) return false;
-    const most = this.#most(this.#decoder);
-    return this.#decoder.held >= most || this.#decoder.end > most;
+    const limit = this.#symbolLimit(this.#decoder);
+    return this.#decoder.received >= limit || this.#decoder.end > limit;
   }
 
   #decode(): Difference | undefined {
-    return this.#decoder?.decode(this.#state.symbols, this.#state.index);
+    return this.#decoder?.decode(this.state.symbols, this.state.index);
   }
 
-  /** Sends what the peer lacks and requests what is missing here. */
-  #transfer({ give, want }: Difference): Uint8Array[] {
-    this.#asking = false;
-    this.#requested = want.length;
-    const wants = requestMessages(CODE, want, this.#limits);
-    const room = this.#limits.burstMessagesMax - wants.length;
-    if (room === 0) return wants;
-    const limits = { ...this.#limits, burstMessagesMax: room };
-    const gives = entryMessages(this.#state, CODE, give, limits);
-    // These entries change the state of the peer.
-    if (gives.length > 0) this.#forget();
-    return [...gives, ...wants];
+  /** Sends the entries that the peer lacks and requests those missing locally. */
+  #transfer({ toSend, toRequest }: Difference): Uint8Array[] {
+    this.#awaitingSymbols = false;
+    this.#requested = toRequest.length;
+    const requests = requestMessages(CODE, toRequest, this.limits);
+    const budget = this.limits.burstMessagesMax - requests.length;
+    if (budget === 0) return requests;
+    const limits = { ...this.limits, burstMessagesMax: budget };
+    const transfers = entryMessages(this.state, CODE, toSend, limits);
+    // These entries will change the peer's state and invalidate its symbols.
+    if (transfers.length > 0) this.#reset();
+    return [...transfers, ...requests];
   }
 
-  #forget(): void {
-    this.#asking = false;
+  #reset(): void {
+    this.#awaitingSymbols = false;
     this.#decoder = undefined;
     this.#needed = 0;
     this.#requested = Infinity;

@@ -1,22 +1,25 @@
 /**
- * Finds the difference between two states from coded symbols of one of them. The exclusive or with the
- * symbols of the other state leaves symbols of the difference. A symbol with a single id in it reveals
- * this id, which is then removed from all its symbols, and so on ("peeling").
+ * RIBLT peeling decoder. XORing a peer's coded symbols with the local ones leaves the symbols of
+ * the difference. A pure symbol, which contains a single ID, reveals that ID. Removing the ID from
+ * its other symbols exposes more pure symbols.
  *
- * Any symbols will do, in any order, if there are enough of them: about 1.35 for each difference if none
- * is missing.
+ * Any sufficiently large set of symbols works, in any order. Without gaps, about 1.35 symbols per
+ * difference are needed.
  *
- * ## A wrong id
+ * ## False positives
  *
- * A symbol counts as a single id if its checksum of 16 bits fits and the id is mapped to this symbol.
- * With d differences, symbol i is checked some d / (1 + i / 2) times, and a mixture passes with
- * probability 2^-16 / (1 + i / 2): 2.6 d / 2^16 wrong ids are expected, one for 25,000 differences. A
- * wrong id is harmless. When it is removed from its symbols it becomes one more difference, is found once
- * more, and disappears; no entry has it, so it is requested in vain. This requires peeling in rounds: if
- * the last id found were checked first, a wrong one could be found in its other symbols again and again.
- * (With 8 bits, one wrong id in a hundred, no more symbols are needed than with 24, as measured.)
- * Decoding is complete when all symbols are empty, including symbol 0, which contains the digest of 64
- * bits.
+ * A symbol is considered pure if its 16-bit checksum matches and the ID maps to its index. With d
+ * differences, symbol i is checked about d / (1 + i / 2) times, and an impure symbol passes with
+ * probability 2^-16 / (1 + i / 2). The expected number of false IDs is 2.6 d / 2^16, or one per
+ * 25,000 differences.
+ *
+ * A false ID is harmless. Removing it adds one difference, which is later decoded and cancels out,
+ * and the request for it matches no entry. This requires peeling in rounds: depth-first peeling
+ * could rediscover the false ID indefinitely. In measurements, 8-bit checksums (1% false IDs)
+ * needed no more symbols than 24-bit ones.
+ *
+ * Decoding is complete when all symbols are empty, including symbol 0, which contains the 64-bit
+ * digest.
  *
  * @module
  */
@@ -25,34 +28,34 @@ import type { EntryId } from "../crdt/entry_id.ts";
 import {
   type CodedSymbols,
   emptySymbols,
-  enlargedSymbols,
+  growSymbols,
   type SymbolColumns,
 } from "./coded_symbols.ts";
 import type { EntryIndex } from "./entry_index.ts";
 import { checksum, CHECKSUM_BYTES, isMapped, symbolAfter } from "./symbol_mapping.ts";
 
-/** Symbols from `from` up to, but not including, `to`. */
+/** The half-open range [from, to) of symbol indexes. */
 export interface SymbolRange {
   readonly from: number;
   readonly to: number;
 }
 
-/** Entries that only one state holds. */
+/** Symmetric difference of two states. */
 export interface Difference {
-  /** Slots of those that the other state lacks. */
-  readonly give: readonly number[];
-  /** The lower halves of the ids of those that are lacking here. */
-  readonly want: readonly number[];
+  /** Slots of the entries that the peer lacks. */
+  readonly toSend: readonly number[];
+  /** Lower ID halves of the entries that are missing locally. */
+  readonly toRequest: readonly number[];
 }
 
 export class RibltDecoder {
   readonly digest: EntryId;
   readonly count: number;
   #symbols = emptySymbols(0);
-  /** By index: whether the symbol is there. */
+  /** 1 at the index of each received symbol. */
   #known = new Uint8Array(0);
   #end = 0;
-  #held = 0;
+  #received = 0;
   #untried = 0;
 
   constructor(digest: EntryId, count: number) {
@@ -60,24 +63,24 @@ export class RibltDecoder {
     this.count = count;
   }
 
-  /** One more than the highest index of a symbol that is held. */
+  /** Highest received symbol index plus one. */
   get end(): number {
     return this.#end;
   }
 
-  get held(): number {
-    return this.#held;
+  get received(): number {
+    return this.#received;
   }
 
-  /** Symbols that have come since {@linkcode decode} was last tried. */
+  /** Number of symbols received since the last call to {@linkcode decode}. */
   get untried(): number {
     return this.#untried;
   }
 
   /**
-   * Reads the symbols of a range, but for those that are held already.
+   * Reads a range of symbols, skipping duplicates.
    *
-   * @returns Whether they agree with the digest.
+   * @returns False if symbol 0 does not match the digest.
    */
   read(reader: ByteReader, { from, to }: SymbolRange): boolean {
     this.#reserve(to);
@@ -86,11 +89,11 @@ export class RibltDecoder {
       const high = reader.fixed();
       const low = reader.fixed();
       const check = reader.fixed(CHECKSUM_BYTES);
-      // Everything is mapped to symbol 0.
+      // Every ID maps to symbol 0, so it must equal the digest.
       if (i === 0 && (high !== this.digest.high || low !== this.digest.low)) return false;
       if (this.#known[i] === 1) continue;
       this.#known[i] = 1;
-      this.#held += 1;
+      this.#received += 1;
       this.#untried += 1;
       symbols.high[i] = high;
       symbols.low[i] = low;
@@ -100,10 +103,10 @@ export class RibltDecoder {
     return true;
   }
 
-  /** The first ranges below the end that are not held, at most `most` of them. */
-  gaps(most: number): SymbolRange[] {
+  /** Returns up to `limit` ranges of missing symbols below {@linkcode end}. */
+  gaps(limit: number): SymbolRange[] {
     const gaps: SymbolRange[] = [];
-    for (let to = 0; gaps.length < most;) {
+    for (let to = 0; gaps.length < limit;) {
       const from = this.#known.subarray(0, this.#end).indexOf(0, to);
       if (from < 0) break;
       to = this.#known.indexOf(1, from);
@@ -113,32 +116,31 @@ export class RibltDecoder {
   }
 
   /**
-   * The difference to the state whose symbols are `mine`; `undefined` when there are not yet enough
-   * symbols to tell.
+   * Decodes the difference from the local state. Returns `undefined` if more symbols are needed.
    */
-  decode(mine: CodedSymbols, index: EntryIndex): Difference | undefined {
+  decode(local: CodedSymbols, index: EntryIndex): Difference | undefined {
     this.#untried = 0;
-    const give: number[] = [];
-    const want: number[] = [];
-    const done = peel(this.#without(mine), this.#known.subarray(0, this.#end), (high, low) => {
+    const toSend: number[] = [];
+    const toRequest: number[] = [];
+    const done = peel(this.#subtract(local), this.#known.subarray(0, this.#end), (high, low) => {
       const slot = index.find(high, low);
-      if (slot >= 0) give.push(slot);
-      else want.push(low);
+      if (slot >= 0) toSend.push(slot);
+      else toRequest.push(low);
     });
-    return done ? { give, want } : undefined;
+    return done ? { toSend, toRequest } : undefined;
   }
 
-  /** The symbols of the difference: those held, without what is `mine`. */
-  #without(mine: CodedSymbols): SymbolColumns {
+  /** Subtracts the local symbols from the received symbols. */
+  #subtract(local: CodedSymbols): SymbolColumns {
     const end = this.#end;
-    const theirs = this.#symbols;
-    const { high, low, check } = mine.below(end);
+    const remote = this.#symbols;
+    const { high, low, check } = local.below(end);
     const difference = emptySymbols(end);
     for (let i = 0; i < end; i++) {
       if (this.#known[i] === 0) continue;
-      difference.high[i] = theirs.high[i]! ^ high[i]!;
-      difference.low[i] = theirs.low[i]! ^ low[i]!;
-      difference.check[i] = theirs.check[i]! ^ check[i]!;
+      difference.high[i] = remote.high[i]! ^ high[i]!;
+      difference.low[i] = remote.low[i]! ^ low[i]!;
+      difference.check[i] = remote.check[i]! ^ check[i]!;
     }
     return difference;
   }
@@ -146,7 +148,7 @@ export class RibltDecoder {
   #reserve(end: number): void {
     if (end <= this.#known.length) return;
     const length = Math.max(end, 2 * this.#known.length);
-    this.#symbols = enlargedSymbols(this.#symbols, this.#end, length);
+    this.#symbols = growSymbols(this.#symbols, this.#end, length);
     const known = new Uint8Array(length);
     known.set(this.#known);
     this.#known = known;
@@ -154,11 +156,11 @@ export class RibltDecoder {
 }
 
 /**
- * Removes ids from symbols until no single one is left; changes the symbols.
+ * Peels pure symbols in place until none remain.
  *
- * @param known By index: 1 if the symbol is there.
- * @param found Called for each id.
- * @returns Whether nothing is left in the symbols, and symbol 0, which has all ids, is among them.
+ * @param known 1 at the index of each received symbol.
+ * @param found Called for each decoded ID.
+ * @returns Whether decoding is complete: symbol 0 was received and all symbols are empty.
  */
 function peel(
   { high, low, check }: SymbolColumns,
@@ -167,23 +169,23 @@ function peel(
 ): boolean {
   const end = known.length;
   const isEmpty = (i: number) => (high[i]! | low[i]! | check[i]!) === 0;
-  const fits = (i: number) => checksum(high[i]!, low[i]!) === check[i]!;
+  const checksumMatches = (i: number) => checksum(high[i]!, low[i]!) === check[i]!;
   let filled = 0;
   let ids = 0;
   let round: number[] = [];
   for (let i = 0; i < end; i++) {
     if (isEmpty(i)) continue;
     filled += 1;
-    if (fits(i)) round.push(i);
+    if (checksumMatches(i)) round.push(i);
   }
-  // By index: 1 if the symbol is to be checked in the next round.
-  const noted = new Uint8Array(end);
+  // 1 at the index of each symbol queued for the next round.
+  const queued = new Uint8Array(end);
   while (round.length > 0 && ids < 2 * end) {
     const next: number[] = [];
     for (const at of round) {
-      noted[at] = 0;
-      // It may have been emptied by now.
-      if (!fits(at) || !isMapped(high[at]!, low[at]!, at)) continue;
+      queued[at] = 0;
+      // The symbol may have changed since it was queued.
+      if (!checksumMatches(at) || !isMapped(high[at]!, low[at]!, at)) continue;
       const idHigh = high[at]!;
       const idLow = low[at]!;
       const sum = check[at]!;
@@ -197,8 +199,8 @@ function peel(
           low[i]! ^= idLow;
           check[i]! ^= sum;
           if (isEmpty(i)) filled -= 1;
-          else if (noted[i] === 0 && fits(i)) {
-            noted[i] = 1;
+          else if (queued[i] === 0 && checksumMatches(i)) {
+            queued[i] = 1;
             next.push(i);
           }
         }

@@ -1,6 +1,6 @@
 /**
- * The number of entries of a state and a digest of them, with which exchanges begin. Equal digests mean
- * equal states, with an error of one in 2^64.
+ * The entry count and digest that open an exchange. Equal digests imply equal states, with an error
+ * probability of 2^-64.
  *
  * ```text
  * digest   entries, digest in 8 bytes
@@ -11,7 +11,7 @@
 import type { ByteReader, ByteWriter } from "../crdt/bytes.ts";
 import { type EntryId, equalIds, readId, writeId } from "../crdt/entry_id.ts";
 
-/** An `EntryIndex` is one. */
+/** Summary of a state. `EntryIndex` satisfies this interface. */
 export interface StateDigest {
   readonly count: number;
   readonly digest: EntryId;

@@ -1,5 +1,5 @@
 /**
- * All strategies, by name.
+ * Registry of reconciliation strategies.
  *
  * @module
  */
@@ -15,7 +15,7 @@ import type { Reconcilable } from "./reconcilable.ts";
 
 const CONCRETE: readonly Strategy[] = [fullState, digest, delta, merkle, rangeBased, riblt];
 
-/** A session that begins with `opening` and answers every strategy. */
+/** Creates a session that initiates with `opening` and responds to every strategy. */
 export function createAutoSession(
   state: Reconcilable,
   limits: Limits,
@@ -24,15 +24,15 @@ export function createAutoSession(
   return new AutoSession(state, limits, CONCRETE, opening);
 }
 
-/** Sends a greeting; the side that receives it chooses a strategy. */
-export const auto: Strategy = {
+/** Sends a handshake and lets the receiver choose the strategy. */
+const auto: Strategy = {
   name: "auto",
-  refuses: () => undefined,
+  unsupportedReason: () => undefined,
   createSession: (state, limits) => createAutoSession(state, limits, "auto"),
 };
 
 /** All strategies, `auto` first. */
-export const STRATEGIES: readonly Strategy[] = [auto, ...CONCRETE];
+const STRATEGIES: readonly Strategy[] = [auto, ...CONCRETE];
 
 export function strategyOf(name: StrategyName): Strategy {
   return STRATEGIES.find((strategy) => strategy.name === name)!;

@@ -1,17 +1,17 @@
 /**
- * The contract of all strategies: two replicas exchange opaque messages to find the entries that each of
- * them lacks, and send these.
+ * The interface of reconciliation strategies. Two replicas exchange opaque messages to find and
+ * transfer the entries that each lacks.
  *
- * Either side may begin, and apart from that both do the same. Messages may be lost, duplicated, late or
- * reordered. No side waits for a message: it answers each one from its state and a small session, and the
- * side that began begins again at the next tick. Entries that were merged by then are no longer missing,
- * so a large difference is resumed and not started over.
+ * The protocol is symmetric, and either side may initiate. Messages may be dropped, duplicated,
+ * delayed or reordered. Neither side blocks: each message is handled using only the state and a
+ * small session, and the initiator retries on the next tick. Merged entries drop out of the
+ * difference, so a large transfer resumes instead of restarting.
  *
  * @module
  */
 import type { Reconcilable } from "./reconcilable.ts";
 
-/** The first byte of every message. Never reuse a number. */
+/** Wire codes, sent as the first byte of every message. Never reuse a code. */
 export const STRATEGY_CODES = {
   auto: 1,
   full_state: 2,
@@ -22,54 +22,56 @@ export const STRATEGY_CODES = {
   riblt: 7,
 } as const;
 
+/** Name of a reconciliation strategy. See docs/reconciliation.md for a comparison. */
 export type StrategyName = keyof typeof STRATEGY_CODES;
 
+/** Names of all reconciliation strategies, starting with `auto`. */
 export const STRATEGY_NAMES = Object.keys(STRATEGY_CODES) as readonly StrategyName[];
 
-/** Limits of what a session sends. */
+/** Limits on a session's outgoing messages. */
 export interface Limits {
-  /** Largest message: the transport must accept it, and it is at least {@linkcode MESSAGE_BYTES_MIN}. */
+  /** Maximum message size. Must fit the transport and be at least {@linkcode MESSAGE_BYTES_MIN}. */
   readonly messageBytesMax: number;
-  /** Most replies to one message. */
+  /** Maximum number of replies to one message. */
   readonly burstMessagesMax: number;
 }
 
-/** Every strategy makes progress with messages of this size if the entries fit into them. */
+/** Smallest message size at which every strategy makes progress, provided that the entries fit. */
 export const MESSAGE_BYTES_MIN = 512;
 
-/** Low enough for an inbox of a thousand messages that receives bursts of many peers at once. */
+/** Default burst size, small enough for a 1,000-message inbox to absorb bursts from many peers. */
 export const BURST_MESSAGES_MAX = 16;
 
 /** The outcome of a received message. */
 export type ReceiveResult =
   | {
       readonly kind: "accepted";
-      /** To be sent in this order; empty at the end of an exchange. */
+      /** Replies to send, in order. Empty at the end of an exchange. */
       readonly replies: readonly Uint8Array[];
       readonly items: number;
     }
   /** Nothing was merged, and there is no reply. */
-  | { readonly kind: "refused"; readonly reason: Refusal };
+  | { readonly kind: "refused"; readonly reason: RefusalReason };
 
-export type Refusal =
-  /** No strategy writes such a message. */
+export type RefusalReason =
+  /** The message cannot be decoded. */
   | "malformed"
-  /** It exceeds the size limit. */
+  /** The message exceeds the size limit. */
   | "oversized"
-  /** It contradicts itself, an earlier message, or an immutable entry. */
+  /** The message contradicts itself, an earlier message, or an immutable entry. */
   | "contradictory"
-  /** Its entries have stamps that no honest node can have reached yet. */
+  /** The entries have timestamps impossibly far in the future. */
   | "ahead"
-  /** The peer sends too many messages per second. */
-  | "endless"
-  /** This data type does not support the strategy or the context. */
+  /** The peer exceeded the message rate limit. */
+  | "rate_limited"
+  /** The data type does not support this strategy or has no causal context. */
   | "unsupported";
 
-/** What one replica needs to reconcile with one peer, again and again. */
+/** Reconciliation state for one peer, reused across exchanges. */
 export interface SyncSession {
   /**
-   * The messages that begin an exchange. May be called at any time: an unfinished exchange is resumed or
-   * started over.
+   * Returns the messages that open an exchange. May be called at any time; an unfinished exchange
+   * resumes or restarts.
    */
   begin(nowMs: number): readonly Uint8Array[];
   /** Processes one message. Never throws for bad input; work and memory are bounded. */
@@ -78,8 +80,8 @@ export interface SyncSession {
 
 export interface Strategy {
   readonly name: StrategyName;
-  /** Why this strategy cannot reconcile `state`, as text; `undefined` when it can. */
-  refuses(state: Reconcilable): string | undefined;
-  /** A session with one peer, of bounded size. */
+  /** Returns the reason this strategy cannot reconcile `state`, or `undefined` if it can. */
+  unsupportedReason(state: Reconcilable): string | undefined;
+  /** Creates a session for one peer. Its memory use is bounded. */
   createSession(state: Reconcilable, limits: Limits): SyncSession;
 }

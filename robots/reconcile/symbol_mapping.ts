@@ -1,11 +1,11 @@
 /**
- * Which coded symbols an id is part of: index 0, and every index i above with a probability close to
- * 1 / (1 + i / 2), independently of all others (Yang, Gilad and Alizadeh 2024, "Practical Rateless Set
- * Reconciliation", section 4.2). The id itself is the seed, so both sides know the same indexes.
+ * Maps an ID to its coded symbols: always index 0, and each index i > 0 independently with
+ * probability about 1 / (1 + i / 2) (Yang, Gilad and Alizadeh 2024, "Practical Rateless Set
+ * Reconciliation", section 4.2). The ID is the seed, so both sides compute the same indexes.
  *
- * The walk leaps from index to index, without looking at those between them: from i it passes over
- * all up to j with probability ((i + 1.5) / (j + 1.5))^2. There are about 2 ln(m) indexes below m. The
- * arithmetic is that of IEEE 754, exactly rounded: the same on every machine.
+ * The walk jumps directly between mapped indexes: from i, it skips all indexes up to j with
+ * probability ((i + 1.5) / (j + 1.5))^2. About 2 ln(m) indexes are below m. Only correctly rounded
+ * IEEE 754 operations are used, so the results are identical on every platform.
  *
  * ```text
  * walk = low; index = 0
@@ -16,22 +16,22 @@
  */
 import { mix32 } from "../crdt/entry_id.ts";
 
-/** Bytes by which a coded symbol tells a single id from a mixture: see riblt_decoder.ts. */
+/** Size of the checksum that identifies symbols containing a single ID. See riblt_decoder.ts. */
 export const CHECKSUM_BYTES = 2;
 
 /**
- * The index that follows `index`; may lie far beyond 2^32.
+ * Returns the next mapped index after `index`, which may far exceed 2^32.
  *
- * @param walk 32 bits that no other index of the id has seen.
+ * @param walk 32-bit walk state, different at each step.
  */
 export function symbolAfter(index: number, walk: number): number {
-  // From 1 to 2^32, so the factor is at least 1. It does not depend on `index`: a processor computes
-  // those of the next leaps meanwhile, which makes a walk twice as fast.
+  // The radicand is in [1, 2^32], so the factor is at least 1. The factor does not depend on
+  // `index`, which lets the CPU pipeline successive steps and doubles the speed.
   const factor = 0x1_0000 / Math.sqrt((mix32(walk) >>> 0) + 1);
   return Math.floor((index + 1.5) * factor - 0.5);
 }
 
-/** Whether the id is part of the symbol at `index`. */
+/** Returns whether the ID maps to the symbol at `index`. */
 export function isMapped(high: number, low: number, index: number): boolean {
   let walk = low;
   let at = 0;
@@ -42,7 +42,10 @@ export function isMapped(high: number, low: number, index: number): boolean {
   return at === index;
 }
 
-/** Some bits of a hash of an id, not linear in it; not 0 for the id 0, as an empty symbol is no id. */
+/**
+ * Returns a nonlinear checksum of an ID. It is nonzero for ID 0, so an empty symbol never looks
+ * like an ID.
+ */
 export function checksum(high: number, low: number): number {
   return mix32(mix32(high ^ 0x5bd1e995) + low) >>> (32 - 8 * CHECKSUM_BYTES);
 }

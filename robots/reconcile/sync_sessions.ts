@@ -1,11 +1,11 @@
 /**
- * The sync sessions of one replica, one for each peer. Their number is bounded, and so are the messages
- * that a peer can have processed per second.
+ * Per-peer sync sessions, with LRU eviction and rate limiting.
  *
  * @module
  */
+import { InvalidValueError } from "../errors.ts";
 import type { AutoSession } from "./auto.ts";
-import type { Choice } from "./choose.ts";
+import type { StrategyChoice } from "./choose.ts";
 import type { Reconcilable } from "./reconcilable.ts";
 import { createAutoSession, strategyOf } from "./strategies.ts";
 import {
@@ -18,36 +18,49 @@ import {
 } from "./strategy.ts";
 import { refused } from "./entry_transfer.ts";
 
+/** Options for {@linkcode SyncSessions}. */
 export interface SyncOptions {
-  /** The strategy to begin with; all strategies are answered. @default "auto" */
+  /**
+   * Strategy used to initiate exchanges. Incoming messages may use any strategy.
+   *
+   * @default "auto"
+   */
   readonly strategy?: StrategyName;
   /**
-   * Largest message, bytes, from {@linkcode MESSAGE_BYTES_MIN}: the limit of the transport less 256
-   * bytes for the envelope. @default 65536
+   * Maximum message size in bytes, at least 512. Use the transport's limit minus 256 bytes for the
+   * envelope.
+   *
+   * @default 65536
    */
   readonly messageBytesMax?: number;
-  /** Most replies to one message. @default 16 */
+  /** Maximum number of replies to one message. @default 16 */
   readonly burstMessagesMax?: number;
 }
 
 const MESSAGE_BYTES_DEFAULT = 64 * 1024;
 
-/** Most bytes that a strategy adds to a message with a single entry. */
+/** Maximum overhead that any strategy adds to a single-entry message. */
 const ENTRY_OVERHEAD_BYTES = 64;
 
-/** Most sessions. Beyond it the least recently used one is dropped, which costs its peer one exchange. */
+/**
+ * Maximum number of sessions. Evicting the least recently used session costs its peer one exchange.
+ */
 export const PEERS_MAX = 256;
 
-/** Messages of one peer that are processed in a second: this ends an endless exchange. */
+/** Per-peer rate limit, which stops runaway exchanges. */
 export const MESSAGES_PER_SECOND_MAX = 4096;
 
 interface Peer {
   readonly session: AutoSession;
-  /** Begin of the second in which messages are counted. */
+  /** Start of the current one-second rate limit window. */
   sinceMs: number;
   messages: number;
 }
 
+/**
+ * Reconciles one replica with its peers, leaving message delivery to the caller. Retains up to 256
+ * sessions and processes up to 4,096 messages per peer per second.
+ */
 export class SyncSessions {
   readonly #state: Reconcilable;
   readonly #limits: Limits;
@@ -55,7 +68,12 @@ export class SyncSessions {
   /** Least recently used first, because a Map keeps insertion order. */
   readonly #peers = new Map<string, Peer>();
 
-  /** @throws RangeError when the strategy does not support the state, or a limit is out of range. */
+  /**
+   * Creates a session manager for `state`.
+   *
+   * @throws InvalidValueError if the strategy is unknown or does not support the data type, or if a
+   *   limit is out of range.
+   */
   constructor(state: Reconcilable, options: SyncOptions = {}) {
     this.#state = state;
     this.#strategy = options.strategy ?? "auto";
@@ -65,41 +83,50 @@ export class SyncSessions {
     };
     if (!STRATEGY_NAMES.includes(this.#strategy)) {
       const known = STRATEGY_NAMES.join(", ");
-      throw new RangeError(
-        `cannot reconcile because strategy must be one of ${known}: got ${this.#strategy}`,
-      );
+      throw new InvalidValueError(`strategy must be one of ${known}, got ${this.#strategy}`);
     }
-    const why = strategyOf(this.#strategy).refuses(state);
-    if (why !== undefined) {
-      throw new RangeError(`cannot reconcile with ${this.#strategy} because ${why}`);
+    const reason = strategyOf(this.#strategy).unsupportedReason(state);
+    if (reason !== undefined) {
+      throw new InvalidValueError(`cannot reconcile with ${this.#strategy}: ${reason}`);
     }
-    atLeast("messageBytesMax", this.#limits.messageBytesMax, MESSAGE_BYTES_MIN);
-    atLeast("burstMessagesMax", this.#limits.burstMessagesMax, 1);
+    validateMinimum("messageBytesMax", this.#limits.messageBytesMax, MESSAGE_BYTES_MIN);
+    validateMinimum("burstMessagesMax", this.#limits.burstMessagesMax, 1);
   }
 
-  /** Peers that have a session now. */
+  /** Number of peers with a session. */
   get peers(): number {
     return this.#peers.size;
   }
 
   /**
-   * The keys of entries that are too large for a message, so peers do not receive them. O(entries).
+   * Keys of the entries that are too large for a message and cannot be replicated. Runs in
+   * O(entries).
    */
-  get stranded(): string[] {
+  get oversizedKeys(): string[] {
     return this.#state.index.keysAbove(this.#limits.messageBytesMax - ENTRY_OVERHEAD_BYTES);
   }
 
-  /** What `auto` chose last with `peer`, and why. */
-  choiceWith(peer: string): Choice | undefined {
+  /** Returns the strategy that `auto` last chose for `peer`, if any. */
+  choiceWith(peer: string): StrategyChoice | undefined {
     return this.#peers.get(peer)?.session.choice;
   }
 
-  /** The messages that begin an exchange with `peer`. */
+  /**
+   * Returns the messages that open an exchange with `peer`.
+   *
+   * @param nowMs Local time in Unix milliseconds.
+   */
   begin(peer: string, nowMs: number): readonly Uint8Array[] {
     return this.#peer(peer, nowMs).session.begin(nowMs);
   }
 
-  /** Processes one message of `peer`. Never throws for bad input. */
+  /**
+   * Processes one message from `peer`. Never throws on bad input.
+   *
+   * @param nowMs Local time in Unix milliseconds.
+   * @returns The replies to send and the number of new entries, or the reason for refusing the
+   *   message.
+   */
   receive(peer: string, message: Uint8Array, nowMs: number): ReceiveResult {
     const known = this.#peer(peer, nowMs);
     const elapsedMs = nowMs - known.sinceMs;
@@ -108,7 +135,7 @@ export class SyncSessions {
       known.messages = 0;
     }
     known.messages += 1;
-    if (known.messages > MESSAGES_PER_SECOND_MAX) return refused("endless");
+    if (known.messages > MESSAGES_PER_SECOND_MAX) return refused("rate_limited");
     return known.session.receive(message, nowMs);
   }
 
@@ -121,16 +148,14 @@ export class SyncSessions {
     this.#peers.delete(name);
     this.#peers.set(name, known);
     if (this.#peers.size > PEERS_MAX) {
-      const [longestSilent] = this.#peers.keys();
-      this.#peers.delete(longestSilent!);
+      const [oldest] = this.#peers.keys();
+      this.#peers.delete(oldest!);
     }
     return known;
   }
 }
 
-function atLeast(name: string, value: number, least: number): void {
-  if (Number.isInteger(value) && value >= least) return;
-  throw new RangeError(
-    `cannot reconcile because ${name} must be a whole number >= ${least}: got ${value}`,
-  );
+function validateMinimum(name: string, value: number, minimum: number): void {
+  if (Number.isInteger(value) && value >= minimum) return;
+  throw new InvalidValueError(`${name} must be an integer >= ${minimum}, got ${value}`);
 }

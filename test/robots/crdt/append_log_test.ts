@@ -1,5 +1,5 @@
 /**
- * The append log: offsets, what is read, what is committed, and its bytes.
+ * Tests AppendLog offsets, polling, commits and encoding.
  *
  * @module
  */
@@ -10,12 +10,14 @@ import { ByteWriter } from "../../../robots/crdt/bytes.ts";
 import { encodeState, joinState } from "../../../robots/crdt/entries.ts";
 import { stateDigest } from "../../../robots/crdt/entry_id.ts";
 import { hex } from "../../support/crdt_histories.ts";
-import { holdsTheLaws } from "../../support/crdt_laws.ts";
+import { testCrdtLaws } from "../../support/crdt_laws.ts";
 
-/** The record that everybody has at an offset. */
+/** Returns a deterministic record for `offset`, so that replicas never conflict. */
 const recordOf = (offset: number): Uint8Array => Uint8Array.of(offset, offset * 3);
 
-/** Puts all records up to `end`: with one missing everywhere, replicas would never have seen all. */
+/**
+ * Writes every record below `end`. A gap on all replicas would keep the version vectors incomplete.
+ */
 const fill = (log: string, end: number) => (logs: AppendLog) => {
   for (let offset = 0; offset < end; offset++) logs.putAt(log, offset, recordOf(offset));
 };
@@ -24,31 +26,31 @@ const commit = (log: string, offset: number) => (logs: AppendLog) => void logs.c
 
 const names = fc.constantFrom("", "x", "x/a1");
 
-holdsTheLaws<AppendLog>({
+testCrdtLaws<AppendLog>({
   name: "append_log",
   make: () => new AppendLog(),
   operation: fc.oneof(
     fc.tuple(names, fc.nat(12)).map(([log, end]) => fill(log, end)),
     fc.tuple(names, fc.nat(12)).map(([log, offset]) => commit(log, offset)),
   ),
-  few: [fill("x", 1), fill("x", 3), commit("x", 0), commit("x", 2)],
+  sampleOperations: [fill("x", 1), fill("x", 3), commit("x", 0), commit("x", 2)],
 });
 
-describe("records", () => {
-  test("are appended from offset 0 on, log by log", () => {
+describe("AppendLog records", () => {
+  test("assigns consecutive offsets from 0 in each log", () => {
     const logs = new AppendLog();
     expect([0, 1, 2].map((offset) => logs.append("x", recordOf(offset)))).toEqual([0, 1, 2]);
     expect(logs.append("y", recordOf(0))).toBe(0);
     expect(logs.poll("x", 1, 10)).toEqual([1, 2].map((offset) => [offset, recordOf(offset)]));
   });
 
-  test("are appended behind the last one that is known, also when some before it are missing", () => {
+  test("appends after the highest known offset despite gaps", () => {
     const logs = new AppendLog();
     logs.putAt("x", 5, recordOf(5));
     expect(logs.append("x", recordOf(6))).toBe(6);
   });
 
-  test("are written once: the same again is known, another one a conflict", () => {
+  test("ignores a duplicate record and reports a different record as a conflict", () => {
     const logs = new AppendLog();
     expect(logs.putAt("x", 1, recordOf(1))).toBe("added");
     expect(logs.putAt("x", 1, recordOf(1))).toBe("known");
@@ -59,7 +61,7 @@ describe("records", () => {
     expect(logs.poll("x", 0, 10)).toEqual([[1, recordOf(1)]]);
   });
 
-  test("are copied on their way in", () => {
+  test("copies a record on append", () => {
     const logs = new AppendLog();
     const record = recordOf(1);
     logs.append("x", record);
@@ -67,18 +69,18 @@ describe("records", () => {
     expect(logs.poll("x", 0, 1)).toEqual([[0, recordOf(1)]]);
   });
 
-  test("are read in order, as many as are asked for, and the end is where the first is missing", () => {
+  test("polls in order up to the limit and reports the first gap as the contiguous end", () => {
     fc.assert(
       fc.property(
         fc.uniqueArray(fc.nat(20), { maxLength: 20, size: "max" }),
         fc.nat(22),
         fc.integer({ min: -1, max: 22 }),
-        (offsets, from, most) => {
+        (offsets, from, limit) => {
           const logs = new AppendLog();
           for (const offset of offsets) logs.putAt("x", offset, recordOf(offset));
-          const there = offsets.filter((offset) => offset >= from).sort((a, b) => a - b);
-          expect(logs.poll("x", from, most)).toEqual(
-            there.slice(0, Math.max(0, most)).map((offset) => [offset, recordOf(offset)]),
+          const expected = offsets.filter((offset) => offset >= from).sort((a, b) => a - b);
+          expect(logs.poll("x", from, limit)).toEqual(
+            expected.slice(0, Math.max(0, limit)).map((offset) => [offset, recordOf(offset)]),
           );
           let end = 0;
           while (offsets.includes(end)) end += 1;
@@ -88,7 +90,7 @@ describe("records", () => {
     );
   });
 
-  test("are not there in a log that nobody has written to", () => {
+  test("returns no records or commit for an unknown log", () => {
     const logs = new AppendLog();
     expect([logs.poll("x", 0, 9), logs.contiguousEnd("x"), logs.committed("x")]).toEqual([
       [],
@@ -98,8 +100,8 @@ describe("records", () => {
   });
 });
 
-describe("commits", () => {
-  test("never go back, here or from others", () => {
+describe("AppendLog commits", () => {
+  test("never decreases the committed offset on a commit or a join", () => {
     const a = new AppendLog();
     const b = new AppendLog();
     expect([a.commit("x", 0), a.commit("x", 4), a.commit("x", 4), a.commit("x", 3)]).toEqual([
@@ -114,7 +116,7 @@ describe("commits", () => {
     expect([a.committed("x"), b.committed("x"), a.committed("y")]).toEqual([4, 4, undefined]);
   });
 
-  test("of a log are something else than records of any other", () => {
+  test("stores commits and records under distinct keys", () => {
     const logs = new AppendLog();
     logs.append("x", recordOf(0));
     logs.commit("x", 7);
@@ -122,7 +124,7 @@ describe("commits", () => {
     expect([...logs.keys()]).toEqual(["cx", "rc/a0", "rx/a0"]);
   });
 
-  test("have versions of their own without gaps", () => {
+  test("versions commits separately from records and without gaps", () => {
     const logs = new AppendLog();
     logs.commit("x", 7);
     logs.putAt("x", 2, recordOf(2));
@@ -131,59 +133,59 @@ describe("commits", () => {
   });
 });
 
-describe("an offset", () => {
-  test.each([-1, 0.5, NaN, OFFSET_MAX + 1, Infinity])("is not %d", (offset) => {
+describe("AppendLog offsets", () => {
+  test.each([-1, 0.5, NaN, OFFSET_MAX + 1, Infinity])("rejects the invalid offset %d", (offset) => {
     const logs = new AppendLog();
     expect(() => logs.putAt("x", offset, recordOf(0))).toThrow(RangeError);
     expect(() => logs.commit("x", offset)).toThrow(RangeError);
     expect(logs.size).toBe(0);
   });
 
-  test("far away costs no memory and no time", () => {
+  test("stores a record at the maximum offset and rejects further appends", () => {
     const logs = new AppendLog();
     logs.append("x", recordOf(0));
     expect(logs.putAt("x", OFFSET_MAX, recordOf(1))).toBe("added");
     expect(logs.poll("x", 0, 10).map(([offset]) => offset)).toEqual([0, OFFSET_MAX]);
     expect(logs.contiguousEnd("x")).toBe(1);
     expect(() => logs.append("x", recordOf(2))).toThrow(
-      `cannot append to a log because an offset must be a whole number from 0 to 2^48: got ${OFFSET_MAX + 1}`,
+      `cannot append to a log: offset must be an integer from 0 to 2^48, got ${OFFSET_MAX + 1}`,
     );
   });
 
   test.each([
     [
-      "beyond the last",
+      "a record offset above the maximum",
       new ByteWriter()
         .text(`rx/p${2 ** 52}`)
         .bytes(recordOf(0))
         .finish(),
     ],
     [
-      "beyond the last, of a commit",
+      "a commit offset above the maximum",
       new ByteWriter()
         .text("cx")
         .number(OFFSET_MAX + 1)
         .finish(),
     ],
-    ["not in its own text", new ByteWriter().text("rx/b07").bytes(recordOf(0)).finish()],
-    ["of nothing", new ByteWriter().text("x/a0").bytes(recordOf(0)).finish()],
-  ])("%s is no entry", (_, entry) => {
+    ["a non-canonical offset", new ByteWriter().text("rx/b07").bytes(recordOf(0)).finish()],
+    ["an unknown key prefix", new ByteWriter().text("x/a0").bytes(recordOf(0)).finish()],
+  ])("rejects an entry with %s", (_, entry) => {
     expect(new AppendLog().join(entry, 0)).toBe("malformed");
   });
 });
 
-test("a peer that claims to have sent everything makes nothing be missed", () => {
+test("ignores a peer's version claim for records that have not arrived", () => {
   const logs = new AppendLog();
   logs.versions.adopt(new Map([["rx", 9]]));
   expect(logs.contiguousEnd("x")).toBe(0);
 });
 
-test("its bytes and digest are these for ever", () => {
+test("matches the golden encoding and digest", () => {
   const logs = new AppendLog();
   logs.append("k", Uint8Array.of(1));
   logs.append("k", Uint8Array.of(2, 3));
   logs.commit("k", 300);
-  // Three entries: length, key, and what is there.
+  // Three entries, each encoded as length, key and value.
   expect(hex(encodeState(logs))).toBe(
     ["03", "0502636bac02", "0805726b2f61300101", "0905726b2f6131020203"].join(""),
   );

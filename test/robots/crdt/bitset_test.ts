@@ -1,5 +1,5 @@
 /**
- * The bitset against the plainest model there is: a Set of numbers.
+ * Tests Bitset against a Set of numbers as the reference model.
  *
  * @module
  */
@@ -7,7 +7,7 @@ import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { Bitset } from "../../../robots/crdt/bitset.ts";
 
-/** A size, mostly around the borders of bytes and words, and indexes below it. */
+/** Generates a size, biased toward byte and word boundaries, and valid indexes for it. */
 const sized = fc
   .oneof(fc.nat(70), fc.constantFrom(31, 32, 33, 63, 64, 65, 96, 97, 1000))
   .chain((size) =>
@@ -24,19 +24,19 @@ function ascending(indexes: Iterable<number>): number[] {
   return [...new Set(indexes)].sort((a, b) => a - b);
 }
 
-/** The first of `mine` at or above `from` that is not among `theirs`, by this definition. */
-function nextOf(mine: readonly number[], theirs: readonly number[], from: number): number {
-  return ascending(mine).find((index) => index >= from && !theirs.includes(index)) ?? -1;
+/** Reference implementation of `nextBeyond`. */
+function nextOf(local: readonly number[], remote: readonly number[], from: number): number {
+  return ascending(local).find((index) => index >= from && !remote.includes(index)) ?? -1;
 }
 
-/** Each step does something to one of the sets there are: an addition, or one more set taken of it. */
+/** Each step adds an index to an existing set, or takes a snapshot or clone of one. */
 const anySteps = fc.constantFrom(33, 64, 65, 100).chain((size) => {
   const anyAct = fc.oneof(fc.constantFrom("snapshot", "snapshot", "clone"), fc.nat(size - 1));
   const steps = fc.array(fc.record({ of: fc.nat(), act: anyAct }), { maxLength: 40 });
   return fc.record({ size: fc.constant(size), steps });
 });
 
-test("holds what was added, like a set of numbers", () => {
+test("behaves like a Set of numbers", () => {
   fc.assert(
     fc.property(sized, ([size, indexes]) => {
       const model = new Set<number>();
@@ -53,11 +53,11 @@ test("holds what was added, like a set of numbers", () => {
   );
 });
 
-test("compares with another set, also of another size", () => {
+test("computes the difference from a set of any size", () => {
   fc.assert(
-    fc.property(sized, sized, ([size, mine], [otherSize, theirs]) => {
-      const difference = ascending(mine).filter((index) => !theirs.includes(index));
-      const [a, b] = [bitset(size, mine), bitset(otherSize, theirs)];
+    fc.property(sized, sized, ([size, local], [otherSize, remote]) => {
+      const difference = ascending(local).filter((index) => !remote.includes(index));
+      const [a, b] = [bitset(size, local), bitset(otherSize, remote)];
       expect([...a.minus(b)]).toEqual(difference);
       expect(a.exceeds(b)).toBe(difference.length > 0);
     }),
@@ -66,28 +66,30 @@ test("compares with another set, also of another size", () => {
 
 describe("nextBeyond()", () => {
   test.each([0, 1, 31, 32, 33, 64, 65, 96, 97])(
-    "finds the next of %d at each place, as a search does",
+    "matches a linear search from every start index for size %d",
     (size) => {
       const below =
         size === 0 ? fc.constant([]) : fc.array(fc.nat(size - 1), { maxLength: 2 * size });
       fc.assert(
-        fc.property(below, sized, (mine, [otherSize, theirs]) => {
-          const [a, b] = [bitset(size, mine), bitset(otherSize, theirs)];
+        fc.property(below, sized, (local, [otherSize, remote]) => {
+          const [a, b] = [bitset(size, local), bitset(otherSize, remote)];
           for (let from = 0; from < size + 40; from++) {
-            expect(a.nextBeyond(b, from), `from ${from}`).toBe(nextOf(mine, theirs, from));
+            expect(a.nextBeyond(b, from), `from ${from}`).toBe(nextOf(local, remote, from));
           }
           for (let from = 0; from < otherSize + 40; from++) {
-            expect(b.nextBeyond(a, from), `back from ${from}`).toBe(nextOf(theirs, mine, from));
+            expect(b.nextBeyond(a, from), `reversed, from ${from}`).toBe(
+              nextOf(remote, local, from),
+            );
           }
         }),
       );
     },
   );
 
-  test("step by step is minus()", () => {
+  test("yields the same indexes as minus() when called repeatedly", () => {
     fc.assert(
-      fc.property(sized, sized, ([size, mine], [otherSize, theirs]) => {
-        const [a, b] = [bitset(size, mine), bitset(otherSize, theirs)];
+      fc.property(sized, sized, ([size, local], [otherSize, remote]) => {
+        const [a, b] = [bitset(size, local), bitset(otherSize, remote)];
         const steps: number[] = [];
         for (let i = a.nextBeyond(b, 0); i >= 0; i = a.nextBeyond(b, i + 1)) steps.push(i);
         expect(steps).toEqual([...a.minus(b)]);
@@ -95,18 +97,21 @@ describe("nextBeyond()", () => {
     );
   });
 
-  test.each([1, 31, 32, 33, 64, 65, 97])("finds each single index below %d", (size) => {
-    for (let index = 0; index < size; index++) {
-      const one = bitset(size, [index]);
-      expect(one.nextBeyond(new Bitset(0), 0)).toBe(index);
-      expect(one.nextBeyond(new Bitset(0), index)).toBe(index);
-      expect(one.nextBeyond(new Bitset(0), index + 1)).toBe(-1);
-      expect(one.nextBeyond(one, 0)).toBe(-1);
-    }
-  });
+  test.each([1, 31, 32, 33, 64, 65, 97])(
+    "finds the only set bit at every position for size %d",
+    (size) => {
+      for (let index = 0; index < size; index++) {
+        const one = bitset(size, [index]);
+        expect(one.nextBeyond(new Bitset(0), 0)).toBe(index);
+        expect(one.nextBeyond(new Bitset(0), index)).toBe(index);
+        expect(one.nextBeyond(new Bitset(0), index + 1)).toBe(-1);
+        expect(one.nextBeyond(one, 0)).toBe(-1);
+      }
+    },
+  );
 });
 
-test("is full only with every index; an empty set of size 0 is full", () => {
+test("is full only when every bit is set or the size is 0", () => {
   expect(
     bitset(
       33,
@@ -123,22 +128,22 @@ test("is full only with every index; an empty set of size 0 is full", () => {
 });
 
 test.each([-1, 33, 1.5, Number.NaN, Infinity, 2 ** 32])(
-  "refuses to add %d to 33 indexes",
+  "rejects index %d for a set of size 33",
   (index) => {
     const set = new Bitset(33);
     expect(() => set.add(index)).toThrow(
-      `cannot add because index must be a whole number below 33: got ${index}`,
+      `index must be a non-negative integer below 33, got ${index}`,
     );
     expect(set.count).toBe(0);
     expect(set.has(index)).toBe(false);
   },
 );
 
-test.each([-1, 1.5, Number.NaN])("refuses the size %d", (size) => {
+test.each([-1, 1.5, Number.NaN])("rejects the invalid size %d", (size) => {
   expect(() => new Bitset(size)).toThrow(RangeError);
 });
 
-test("a clone does not follow what it was made from, nor the other way", () => {
+test("keeps a clone and its original independent", () => {
   const original = bitset(64, [1, 40]);
   const copy = original.clone();
   original.add(2);
@@ -148,8 +153,8 @@ test("a clone does not follow what it was made from, nor the other way", () => {
   expect([original.count, copy.count]).toEqual([3, 3]);
 });
 
-describe("a snapshot", () => {
-  test("is what was present, and follows no addition", () => {
+describe("snapshot()", () => {
+  test("is unaffected by later additions to the original", () => {
     const original = bitset(64, [1, 40]);
     const before = original.snapshot();
     original.add(2);
@@ -161,10 +166,10 @@ describe("a snapshot", () => {
     expect([...before.values()]).toEqual([1, 40]);
   });
 
-  test("compares, and comes back from bytes, like what it was taken of", () => {
+  test("compares and encodes like the original", () => {
     fc.assert(
-      fc.property(sized, sized, ([size, mine], [otherSize, theirs]) => {
-        const [a, b] = [bitset(size, mine), bitset(otherSize, theirs)];
+      fc.property(sized, sized, ([size, local], [otherSize, remote]) => {
+        const [a, b] = [bitset(size, local), bitset(otherSize, remote)];
         const [s, t] = [a.snapshot(), b.snapshot()];
         expect([...s.minus(t)]).toEqual([...a.minus(b)]);
         expect([s.exceeds(t), s.exceeds(b), a.exceeds(t)]).toEqual(Array(3).fill(a.exceeds(b)));
@@ -176,9 +181,9 @@ describe("a snapshot", () => {
   });
 
   test.each([
-    ["to what it was taken of, nor of a clone", false],
-    ["to another snapshot, nor is one to it followed", true],
-  ])("follows no addition %s, in any interleaving", (_name, alsoToSnapshots) => {
+    ["originals and clones", false],
+    ["originals, clones and snapshots", true],
+  ])("isolates copies under interleaved additions to %s", (_name, alsoToSnapshots) => {
     fc.assert(
       fc.property(anySteps, ({ size, steps }) => {
         const sets = [{ set: new Bitset(size), model: new Set<number>(), open: true }];
@@ -202,32 +207,32 @@ describe("a snapshot", () => {
   });
 });
 
-describe("as bytes", () => {
-  test("puts index i at bit i % 8 of byte i / 8 and leaves out zeros at the end", () => {
+describe("Bitset encoding", () => {
+  test("stores index i at bit i % 8 of byte i / 8 and omits trailing zeros", () => {
     expect([...bitset(100, [0, 9, 34]).toBytes()]).toEqual([0b1, 0b10, 0, 0, 0b100]);
     expect([...new Bitset(100).toBytes()]).toEqual([]);
   });
 
-  test("comes back as it was", () => {
+  test("round-trips any set", () => {
     fc.assert(
       fc.property(sized, ([size, indexes]) => {
-        const back = Bitset.fromBytes(size, bitset(size, indexes).toBytes());
-        expect([...back!.values()]).toEqual(ascending(indexes));
-        expect(back!.count).toBe(new Set(indexes).size);
+        const decoded = Bitset.fromBytes(size, bitset(size, indexes).toBytes());
+        expect([...decoded!.values()]).toEqual(ascending(indexes));
+        expect(decoded!.count).toBe(new Set(indexes).size);
       }),
     );
   });
 
-  test.each([1, 8, 31, 32, 33, 96])("a full set of %d comes back full", (size) => {
+  test.each([1, 8, 31, 32, 33, 96])("round-trips a full set of size %d", (size) => {
     const full = bitset(
       size,
       Array.from({ length: size }, (_, i) => i),
     );
-    const back = Bitset.fromBytes(size, full.toBytes());
-    expect([back!.count, back!.full]).toEqual([size, true]);
+    const decoded = Bitset.fromBytes(size, full.toBytes());
+    expect([decoded!.count, decoded!.full]).toEqual([size, true]);
   });
 
-  test("any bytes give a set within its size, or none", () => {
+  test("decodes arbitrary bytes only if they fit the size", () => {
     fc.assert(
       fc.property(fc.nat(80), fc.uint8Array({ maxLength: 12 }), (size, bytes) => {
         const bits = [...bytes].flatMap((byte, i) =>
@@ -240,18 +245,18 @@ describe("as bytes", () => {
     );
   });
 
-  test("the first bit beyond the size is refused, the last within is not", () => {
+  test("accepts the last valid bit and rejects the first bit beyond the size", () => {
     expect(Bitset.fromBytes(9, Uint8Array.of(0, 0b10))).toBeUndefined();
     expect(Bitset.fromBytes(9, Uint8Array.of(0, 0b01))!.has(8)).toBe(true);
     expect(Bitset.fromBytes(8, Uint8Array.of(0, 0))).toBeUndefined();
   });
 });
 
-test("resumes what was suspended, and leaves earlier snapshots alone", () => {
+test("restores a suspended set without modifying earlier snapshots", () => {
   fc.assert(
-    fc.property(fc.integer({ min: 1, max: 100 }), fc.array(fc.nat(99)), (size, wished) => {
+    fc.property(fc.integer({ min: 1, max: 100 }), fc.array(fc.nat(99)), (size, indexes) => {
       const [set, other] = [new Bitset(size), new Bitset(size)];
-      for (const index of wished) if (index < size) set.add(index);
+      for (const index of indexes) if (index < size) set.add(index);
       other.add(0);
       const before = other.snapshot();
       const words = new Int32Array(8);

@@ -1,5 +1,5 @@
 /**
- * Canonical bytes: what is written comes back, and nothing else is read.
+ * Tests that the canonical encoding round-trips and that non-canonical input is rejected.
  *
  * @module
  */
@@ -13,11 +13,12 @@ import {
   numberBytes,
   utf8,
 } from "../../../robots/crdt/bytes.ts";
+import { InvalidValueError } from "../../../robots/errors.ts";
 import { fromHex, hex } from "../../support/crdt_histories.ts";
 
 const MAX = Number.MAX_SAFE_INTEGER;
 
-/** Numbers of every length. */
+/** Generates integers of every encoded length. */
 const numbers = fc.oneof(
   fc.nat(300),
   fc.maxSafeNat(),
@@ -27,7 +28,7 @@ const numbers = fc.oneof(
 
 const strings = fc.uint8Array({ maxLength: 5 });
 
-/** Something to write, and to read again. */
+/** Generates a value of any supported field type. */
 const parts = fc.oneof(
   fc.record({ kind: fc.constant("number" as const), value: numbers }),
   fc.record({ kind: fc.constant("bytes" as const), value: strings }),
@@ -40,8 +41,8 @@ const parts = fc.oneof(
   }),
 );
 
-describe("a number", () => {
-  test("is written in these bytes, now and for ever", () => {
+describe("varint encoding", () => {
+  test("matches the golden encodings", () => {
     const cases: [number, string][] = [
       [0, "00"],
       [1, "01"],
@@ -61,7 +62,7 @@ describe("a number", () => {
     }
   });
 
-  test("needs as many bytes as numberBytes says", () => {
+  test("writes the number of bytes that numberBytes() predicts", () => {
     fc.assert(
       fc.property(numbers, (value) => {
         expect(new ByteWriter().number(value).length).toBe(numberBytes(value));
@@ -69,22 +70,20 @@ describe("a number", () => {
     );
   });
 
-  test("that is not whole and from 0 to 2^53 - 1 is refused", () => {
+  test("rejects values that are not integers from 0 to 2^53 - 1", () => {
     for (const value of [-1, 0.5, MAX + 1, Number.NaN, Number.POSITIVE_INFINITY]) {
       expect(() => new ByteWriter().number(value)).toThrow(
-        new RangeError(
-          `cannot write a number because it must be whole and from 0 to 2^53 - 1: got ${value}`,
-        ),
+        new InvalidValueError(`varint must be an integer from 0 to 2^53 - 1, got ${value}`),
       );
     }
   });
 
-  test("is read from one encoding only: of all of up to two bytes, and of those that are too long", () => {
+  test("rejects truncated, overlong and out-of-range encodings", () => {
     for (let first = 0; first < 256; first++) {
-      expect(readsAsWritten(Uint8Array.of(first))).toBe(first < 0x80);
+      expect(isCanonical(Uint8Array.of(first))).toBe(first < 0x80);
       for (let second = 0; second < 256; second++) {
         const canonical = first >= 0x80 && second > 0 && second < 0x80;
-        expect(readsAsWritten(Uint8Array.of(first, second))).toBe(canonical);
+        expect(isCanonical(Uint8Array.of(first, second))).toBe(canonical);
       }
     }
     for (const bytes of [
@@ -95,16 +94,16 @@ describe("a number", () => {
       "808080808080808001",
       "ffffffffffffffffffffffff",
     ]) {
-      expect(readsAsWritten(Buffer.from(bytes, "hex")), bytes).toBe(false);
+      expect(isCanonical(Buffer.from(bytes, "hex")), bytes).toBe(false);
     }
   });
 
-  test("is read from no bytes that would not be written for it", () => {
+  test("accepts random bytes only if they are canonical", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 9 }), (bytes) => {
         const reader = new ByteReader(bytes);
         const value = reader.number();
-        const used = bytes.subarray(0, bytes.length - reader.left);
+        const used = bytes.subarray(0, bytes.length - reader.remaining);
         if (reader.ok) expect(new ByteWriter().number(value).finish()).toEqual(used);
         else expect(value).toBe(0);
       }),
@@ -113,14 +112,14 @@ describe("a number", () => {
   });
 });
 
-/** Whether `bytes` are one number and nothing more, and it is written like this. */
-function readsAsWritten(bytes: Uint8Array): boolean {
+/** Returns whether `bytes` is the canonical encoding of exactly one varint. */
+function isCanonical(bytes: Uint8Array): boolean {
   const reader = new ByteReader(bytes);
   const value = reader.number();
   return reader.end && equalBytes(new ByteWriter().number(value).finish(), bytes);
 }
 
-test("whatever is written one after the other comes back, and then it is the end", () => {
+test("round-trips any sequence of fields with no bytes left over", () => {
   fc.assert(
     fc.property(fc.array(parts), fc.nat(4), (list, expectedBytes) => {
       const writer = new ByteWriter(expectedBytes);
@@ -140,75 +139,75 @@ test("whatever is written one after the other comes back, and then it is the end
         else if (part.kind === "raw") expect(reader.raw(part.value.length)).toEqual(part.value);
         else expect(reader.fixed(part.count)).toBe(part.value % 2 ** (8 * part.count));
       }
-      expect([reader.ok, reader.end, reader.left]).toEqual([true, true, 0]);
+      expect([reader.ok, reader.end, reader.remaining]).toEqual([true, true, 0]);
     }),
   );
 });
 
-test("bytes and texts have their length before them", () => {
+test("prefixes byte arrays and strings with their length", () => {
   const writer = new ByteWriter().bytes(Uint8Array.of(9, 8)).text("é").raw(Uint8Array.of(7));
   expect(writer.fixed(0x01020304).fixed(0x0a0b, 2).finish()).toEqual(
     fromHex("02 0908 02 c3a9 07 04030201 0b0a"),
   );
 });
 
-describe("text", () => {
-  test("that is not UTF-8 is refused", () => {
+describe("string encoding", () => {
+  test("rejects invalid UTF-8", () => {
     for (const bytes of ["01ff", "02c080", "03eda080", "04f4908080", "01c3"]) {
       const reader = new ByteReader(Buffer.from(bytes, "hex"));
       expect([reader.text(), reader.ok], bytes).toEqual(["", false]);
     }
   });
 
-  test("keeps a byte order mark, which would otherwise be a second way to write the rest", () => {
+  test("preserves a byte order mark so that encodings stay unique", () => {
     const reader = new ByteReader(new ByteWriter().text("\ufeffa").finish());
     expect(reader.text()).toBe("\ufeffa");
   });
 
-  test("with half a surrogate pair is written with U+FFFD", () => {
+  test("replaces a lone surrogate with U+FFFD", () => {
     expect(hex(utf8("a\ud800"))).toBe("61efbfbd");
     expect(new ByteReader(new ByteWriter().text("\udc00").finish()).text()).toBe("\ufffd");
   });
 });
 
-test("after the first thing that makes no sense all reads as nothing, for good", () => {
+test("returns zero or empty values for every read after an error", () => {
   const faults: ((reader: ByteReader) => unknown)[] = [
     (reader) => reader.fail(),
     (reader) => reader.raw(100),
-    (reader) => reader.bytes(), // 5 bytes are announced, and 3 are there.
-    (reader) => reader.count(2), // 5 things of 2 bytes.
+    (reader) => reader.bytes(), // The length prefix is 5, but only 3 bytes remain.
+    (reader) => reader.count(2), // 5 items of 2 bytes do not fit.
     (reader) => reader.text(),
   ];
   for (const fault of faults) {
     const reader = new ByteReader(Uint8Array.of(5, 1, 1, 1));
     fault(reader);
-    expect([reader.ok, reader.end, reader.left]).toEqual([false, false, 0]);
+    expect([reader.ok, reader.end, reader.remaining]).toEqual([false, false, 0]);
     expect([reader.number(), reader.count(), reader.fixed(), reader.text()]).toEqual([0, 0, 0, ""]);
     expect([...reader.bytes(), ...reader.raw(1), ...reader.raw(0)]).toEqual([]);
     expect([reader.ok, reader.end]).toEqual([false, false]);
   }
 });
 
-test("a count is believed as far as there can be as many", () => {
+test("rejects an item count that exceeds the remaining input", () => {
   const bytes = Uint8Array.of(3, 0, 0, 0, 0, 0, 0);
   expect(new ByteReader(bytes).count(2)).toBe(3);
   const reader = new ByteReader(bytes);
   expect([reader.count(3), reader.ok]).toEqual([0, false]);
 });
 
-test("random bytes make no reader throw, or stop behind its end", () => {
+test("never throws or reads past the end on random input", () => {
   const reads = fc.array(fc.constantFrom("number", "count", "bytes", "text", "fixed"));
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 30 }), reads, (bytes, kinds) => {
       const reader = new ByteReader(bytes);
       for (const kind of kinds) reader[kind]();
-      expect(reader.left).toBeGreaterThanOrEqual(0);
-      expect(reader.end).toBe(reader.ok && reader.left === 0);
+      expect(reader.remaining).toBeGreaterThanOrEqual(0);
+      expect(reader.end).toBe(reader.ok && reader.remaining === 0);
     }),
   );
 });
 
-test("what was read is a view of the message, and what was written a copy", () => {
+test("returns views from the reader and a copy from finish()", () => {
   const message = Uint8Array.of(1, 5);
   const view = new ByteReader(message).bytes();
   message[1] = 6;
@@ -220,7 +219,7 @@ test("what was read is a view of the message, and what was written a copy", () =
   expect(written.buffer.byteLength).toBe(1);
 });
 
-test("bytes are equal and in order as those of Buffer are", () => {
+test("compares byte arrays like Buffer.compare", () => {
   const bytes = fc.uint8Array({ max: 2, maxLength: 3 });
   fc.assert(
     fc.property(bytes, bytes, (a, b) => {

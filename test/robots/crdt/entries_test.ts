@@ -1,5 +1,5 @@
 /**
- * States as a whole: they are joined altogether or not at all.
+ * Tests that encoded states are joined atomically.
  *
  * @module
  */
@@ -21,8 +21,8 @@ function stateOf(count: number, ...entries: readonly Uint8Array[]): Uint8Array {
   return writer.finish();
 }
 
-describe("joining an encoded state", () => {
-  test("says whether anything was new", () => {
+describe("joinState", () => {
+  test("reports whether any entry was new", () => {
     const set = new GSet();
     expect(joinState(set, stateOf(0), 0)).toBe("known");
     expect(joinState(set, stateOf(2, entryOf("a"), entryOf("b")), 0)).toBe("added");
@@ -32,20 +32,20 @@ describe("joining an encoded state", () => {
   });
 
   test.each([
-    ["nothing at all", new Uint8Array(0)],
-    ["fewer entries than announced", stateOf(2, entryOf("a"))],
-    ["more entries than announced", stateOf(1, entryOf("a"), entryOf("b"))],
-    ["a count that cannot be", stateOf(Number.MAX_SAFE_INTEGER, entryOf("a"))],
-    ["an entry that is none", stateOf(2, entryOf("a"), Uint8Array.of(9))],
-    ["an entry twice", stateOf(2, entryOf("a"), entryOf("a"))],
-    ["entries in another order", stateOf(2, entryOf("b"), entryOf("a"))],
-  ])("refuses %s, and joins none of it", (_name, encoded) => {
+    ["empty input", new Uint8Array(0)],
+    ["fewer entries than declared", stateOf(2, entryOf("a"))],
+    ["more entries than declared", stateOf(1, entryOf("a"), entryOf("b"))],
+    ["an impossible entry count", stateOf(Number.MAX_SAFE_INTEGER, entryOf("a"))],
+    ["a malformed entry", stateOf(2, entryOf("a"), Uint8Array.of(9))],
+    ["a duplicate entry", stateOf(2, entryOf("a"), entryOf("a"))],
+    ["unsorted entries", stateOf(2, entryOf("b"), entryOf("a"))],
+  ])("rejects %s and leaves the state unchanged", (_name, encoded) => {
     const set = new GSet();
     expect(joinState(set, encoded, 0)).toBe("malformed");
     expect(set.size).toBe(0);
   });
 
-  test("joins none when one of the stamps is ahead", () => {
+  test("joins nothing if one timestamp is too far in the future", () => {
     const source = new LwwMap("c");
     source.set("a", Uint8Array.of(1), 0);
     const ahead = { era: FUTURE_MS_MAX + 1, wallMs: 0, counter: 0, node: "b" };
@@ -58,14 +58,14 @@ describe("joining an encoded state", () => {
   });
 });
 
-test("entries of one message may come in any order, but each key once", () => {
+test("joinAll accepts unsorted entries but rejects duplicate keys", () => {
   const set = new GSet();
   expect(joinAll(set, [entryOf("b"), entryOf("a")], 0)).toBe("added");
   expect(joinAll(set, [entryOf("c"), entryOf("c")], 0)).toBe("malformed");
   expect([...set.elements()]).toEqual(["a", "b"]);
 });
 
-test("states are equal when their bytes are, whoever made them and how", () => {
+test("equalStates ignores insertion order", () => {
   const a = new GSet();
   const b = new GSet();
   expect(equalStates(a, b)).toBe(true);

@@ -1,5 +1,5 @@
 /**
- * The names of entries: the same for ever, and different for different entries.
+ * Tests the stability and distribution of entry IDs.
  *
  * @module
  */
@@ -11,7 +11,7 @@ import { randomBelow, seededRandom } from "../../../robots/engine/random.ts";
 
 const BITS = 64;
 
-test("are these, now and for ever", () => {
+test("entryId matches the golden hashes", () => {
   const golden = [
     ["", "3eab8daf5b7e979f"],
     ["a", "7357d079747727d3"],
@@ -25,21 +25,21 @@ test("are these, now and for ever", () => {
   expect(hexOf(entryId(Uint8Array.of(0, 255, 128, 1, 254)))).toBe("952fcab581fb7684");
 });
 
-test("differ for bytes that end in more or fewer zeros", () => {
+test("entryId distinguishes inputs that differ only in trailing zeros", () => {
   const ids = new Set(
     Array.from({ length: 40 }, (_, length) => hexOf(entryId(new Uint8Array(length)))),
   );
   expect(ids.size).toBe(40);
 });
 
-test("of a view are those of its bytes", () => {
+test("entryId hashes a view and a copy identically", () => {
   const bytes = utf8("abcdefgh");
   expect(entryId(bytes.subarray(1, 6))).toEqual(entryId(bytes.slice(1, 6)));
 });
 
-test("each bit of an entry changes each bit of its id in half of all cases", () => {
+test("flipping an input bit flips each ID bit about half the time", () => {
   const random = seededRandom("avalanche");
-  // With so few that a rate of 0.45 would be one in 10^9.
+  // At this sample size, a rate of 0.45 has a probability of about 10^-9.
   const samples = 4_000;
   for (const length of [3, 4, 9]) {
     for (let bit = 0; bit < 8 * length; bit++) {
@@ -63,7 +63,7 @@ test("each bit of an entry changes each bit of its id in half of all cases", () 
   }
 });
 
-test("of 200,000 short texts are all different, and half an id seldom is the same", () => {
+test("200,000 short strings produce no full ID collisions and few 32-bit collisions", () => {
   const count = 200_000;
   const ids = new Set<string>();
   const lows = new Set<number>();
@@ -75,19 +75,19 @@ test("of 200,000 short texts are all different, and half an id seldom is the sam
     highs.add(id.high);
   }
   expect(ids.size).toBe(count);
-  // Of as many random halves 4.7 pairs would be equal.
+  // Random 32-bit values would have 4.7 collisions on average.
   expect(count - lows.size).toBeLessThan(20);
   expect(count - highs.size).toBeLessThan(20);
 });
 
-test("mix32 gives every number once", () => {
+test("mix32 maps distinct inputs to distinct outputs", () => {
   const mixed = new Set<number>();
   for (let i = 0; i < 2 ** 16; i++) mixed.add(mix32(i)).add(mix32(i << 16));
   // 0 is in both series.
   expect(mixed.size).toBe(2 ** 17 - 1);
 });
 
-test("the digest of a state is that of its entries in any order; of none, 0", () => {
+test("stateDigest is the XOR of the entry IDs, or 0 for an empty state", () => {
   const set = new GSet();
   expect(stateDigest(set)).toBe("0000000000000000");
   set.add("x");
@@ -104,7 +104,7 @@ test("the digest of a state is that of its entries in any order; of none, 0", ()
   expect(stateDigest(other)).toBe(stateDigest(set));
 });
 
-test("64 bits are written as 16 digits", () => {
+test("hexOf formats an ID as 16 hex digits", () => {
   expect(hexOf({ high: 0, low: 1 })).toBe("0000000000000001");
   expect(hexOf({ high: 0xffffffff, low: 0x80000000 })).toBe("ffffffff80000000");
 });

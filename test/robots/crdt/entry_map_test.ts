@@ -1,20 +1,20 @@
 /**
- * The base of most types: entries that are joined key by key, and a watcher that misses nothing.
+ * Tests per-key joins and change notifications in EntryMap.
  *
  * @module
  */
 import { describe, expect, test } from "vitest";
 import { type ByteReader, ByteWriter } from "../../../robots/crdt/bytes.ts";
 import { encodeState } from "../../../robots/crdt/entries.ts";
-import { EntryMap, type Joined } from "../../../robots/crdt/entry_map.ts";
+import { EntryMap, type JoinResult } from "../../../robots/crdt/entry_map.ts";
 import { hex, Mirror } from "../../support/crdt_histories.ts";
 
 /**
- * The greater number wins. Odd ones contradict even ones, those above the time are ahead, and 0 is what
- * is there already when there is nothing.
+ * Test CRDT in which the greater number wins. Odd and even numbers conflict, numbers above `nowMs`
+ * are `ahead`, and 0 is the implicit value of an absent key.
  */
-class Greatest extends EntryMap<{ readonly number: number }> {
-  readonly hasHeard: [key: string, number: number, now: number | undefined][] = [];
+class MaxMap extends EntryMap<{ readonly number: number }> {
+  readonly joins: [key: string, number: number, now: number | undefined][] = [];
 
   numberAt(key: string): number | undefined {
     return this.valueAt(key)?.number;
@@ -29,18 +29,18 @@ class Greatest extends EntryMap<{ readonly number: number }> {
   }
 
   protected override joinValues(
-    mine: { readonly number: number } | undefined,
-    theirs: { readonly number: number },
+    local: { readonly number: number } | undefined,
+    remote: { readonly number: number },
     nowMs: number,
-  ): Joined<{ readonly number: number }> {
-    if (theirs.number > nowMs) return { refused: "ahead" };
-    if (mine === undefined) return { value: theirs.number > 0 ? theirs : undefined };
-    if (mine.number % 2 !== theirs.number % 2) return { refused: "conflict" };
-    return { value: theirs.number > mine.number ? theirs : mine };
+  ): JoinResult<{ readonly number: number }> {
+    if (remote.number > nowMs) return { refused: "ahead" };
+    if (local === undefined) return { value: remote.number > 0 ? remote : undefined };
+    if (local.number % 2 !== remote.number % 2) return { refused: "conflict" };
+    return { value: remote.number > local.number ? remote : local };
   }
 
   protected override afterJoin(key: string, { number }: { readonly number: number }): void {
-    this.hasHeard.push([key, number, this.numberAt(key)]);
+    this.joins.push([key, number, this.numberAt(key)]);
   }
 
   protected override writeValue(writer: ByteWriter, { number }: { readonly number: number }): void {
@@ -56,18 +56,19 @@ function entryOf(key: string, number: number): Uint8Array {
   return new ByteWriter().text(key).number(number).finish();
 }
 
-/** A map, and all that its watcher is told: key, before, after. */
-function watched(): { map: Greatest; told: (string | undefined)[][] } {
-  const map = new Greatest();
-  const told: (string | undefined)[][] = [];
+/** Creates a map and records its watcher calls as [key, before, after]. */
+function createWatchedMap(): { map: MaxMap; changes: (string | undefined)[][] } {
+  const map = new MaxMap();
+  const changes: (string | undefined)[][] = [];
   map.watch({
-    changed: (key, before, after) => told.push([key, before && hex(before), after && hex(after)]),
+    changed: (key, before, after) =>
+      changes.push([key, before && hex(before), after && hex(after)]),
   });
-  return { map, told };
+  return { map, changes };
 }
 
-test("an entry is its key and its value, and comes back by its key", () => {
-  const map = new Greatest();
+test("encodes an entry as key and value and looks it up by key", () => {
+  const map = new MaxMap();
   map.raise("k", 300);
   expect(map.entry("k")).toEqual(entryOf("k", 300));
   expect(map.keyOf(entryOf("k", 300))).toBe("k");
@@ -76,28 +77,28 @@ test("an entry is its key and its value, and comes back by its key", () => {
   expect(map.entry("l")).toBeUndefined();
 });
 
-test("keys ascend by UTF-16 code units, in whatever order they came", () => {
-  const map = new Greatest();
-  // In UTF-8 the last two would be the other way round.
+test("sorts keys by UTF-16 code units regardless of insertion order", () => {
+  const map = new MaxMap();
+  // UTF-8 order would swap the last two keys.
   const ascending = ["", "B", "a", "aa", "b", "é", "\ud83d\ude00", "\uffff"];
   for (const key of ascending.toReversed()) map.raise(key, 0);
   expect([...map.keys()]).toEqual(ascending);
   expect(map.size).toBe(ascending.length);
 });
 
-test("keys that are written alike are one", () => {
-  const { map, told } = watched();
+test("treats keys with the same UTF-8 encoding as one key", () => {
+  const { map, changes } = createWatchedMap();
   map.raise("\ud800", 2);
   map.raise("\udc00", 4);
   expect([...map.keys()]).toEqual(["\ufffd"]);
   expect(map.numberAt("\ud800")).toBe(4);
   expect(map.join(entryOf("\ufffd", 4), 9)).toBe("known");
-  expect(told.map(([key]) => key)).toEqual(["\ufffd", "\ufffd"]);
+  expect(changes.map(([key]) => key)).toEqual(["\ufffd", "\ufffd"]);
 });
 
-describe("a join", () => {
-  test("says what it does, and check says it before", () => {
-    const map = new Greatest();
+describe("EntryMap.join", () => {
+  test("returns the outcome that check() predicts", () => {
+    const map = new MaxMap();
     map.raise("k", 4);
     const before = hex(encodeState(map));
     const cases = [
@@ -121,21 +122,21 @@ describe("a join", () => {
   });
 });
 
-test("what needs no place is known, and takes none", () => {
-  const { map, told } = watched();
+test("reports an obsolete entry as known without storing it", () => {
+  const { map, changes } = createWatchedMap();
   expect(map.check(entryOf("k", 0), 9)).toBe("known");
   expect(map.join(entryOf("k", 0), 9)).toBe("known");
-  expect([map.size, map.entry("k"), told]).toEqual([0, undefined, []]);
+  expect([map.size, map.entry("k"), changes]).toEqual([0, undefined, []]);
 });
 
-test("a type hears what came and was not refused, when it is in its place", () => {
-  const map = new Greatest();
+test("calls afterJoin for each accepted entry once the state is updated", () => {
+  const map = new MaxMap();
   for (const number of [0, 4, 2, 3, 12, 6]) {
     map.check(entryOf("k", number), 9);
     map.join(entryOf("k", number), 9);
   }
   map.join(Uint8Array.of(), 9);
-  expect(map.hasHeard).toEqual([
+  expect(map.joins).toEqual([
     ["k", 0, undefined],
     ["k", 4, 4],
     ["k", 2, 4],
@@ -143,9 +144,9 @@ test("a type hears what came and was not refused, when it is in its place", () =
   ]);
 });
 
-describe("a watcher", () => {
-  test("is told of every change, and of nothing else", () => {
-    const { map, told } = watched();
+describe("EntryMap.watch", () => {
+  test("notifies the watcher only when an entry changes", () => {
+    const { map, changes } = createWatchedMap();
     map.join(entryOf("k", 2), 9);
     map.join(entryOf("k", 2), 9);
     map.join(entryOf("k", 3), 9);
@@ -154,7 +155,7 @@ describe("a watcher", () => {
     map.raise("k", 6);
     map.forget("k");
     map.forget("k");
-    expect(told).toEqual([
+    expect(changes).toEqual([
       ["k", undefined, "016b02"],
       ["k", "016b02", "016b04"],
       ["k", "016b04", "016b06"],
@@ -163,20 +164,20 @@ describe("a watcher", () => {
     expect(map.size).toBe(0);
   });
 
-  test("is told nothing of what was before it", () => {
-    const map = new Greatest();
+  test("does not replay earlier changes to a new watcher", () => {
+    const map = new MaxMap();
     map.raise("k", 2);
     const mirror = new Mirror(map);
-    expect(mirror.everHeld).toEqual([entryOf("k", 2)]);
+    expect(mirror.allEntries).toEqual([entryOf("k", 2)]);
     map.forget("k");
     expect(mirror.encoded()).toEqual(Uint8Array.of(0));
   });
 
-  test("is the last that was set", () => {
-    const { map, told } = watched();
+  test("replaces the previous watcher", () => {
+    const { map, changes } = createWatchedMap();
     const mirror = new Mirror(map);
     map.raise("k", 2);
-    expect(told).toEqual([]);
+    expect(changes).toEqual([]);
     expect(mirror.encoded()).toEqual(encodeState(map));
   });
 });

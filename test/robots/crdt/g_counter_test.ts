@@ -1,16 +1,18 @@
 /**
- * The counter that only grows: every increment counts once, and no sum is silently wrong.
+ * Tests GCounter convergence, overflow handling and encoding.
  *
  * @module
  */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { ByteWriter } from "../../../robots/crdt/bytes.ts";
-import { encodeState, joinState } from "../../../robots/crdt/entries.ts";
+import { encodeState } from "../../../robots/crdt/entries.ts";
 import { stateDigest } from "../../../robots/crdt/entry_id.ts";
 import { GCounter } from "../../../robots/crdt/g_counter.ts";
+import { InvalidValueError } from "../../../robots/errors.ts";
 import { fromHex, hex } from "../../support/crdt_histories.ts";
-import { holdsTheLaws } from "../../support/crdt_laws.ts";
+import { testCrdtLaws } from "../../support/crdt_laws.ts";
+import { testCounterSum } from "./counter_sum.ts";
 
 const MAX = Number.MAX_SAFE_INTEGER;
 
@@ -23,71 +25,44 @@ const increment =
   (counter: GCounter): void =>
     counter.increment(by);
 
-holdsTheLaws<GCounter>({
+testCrdtLaws<GCounter>({
   name: "g_counter",
   make: (node) => new GCounter(node),
   operation: fc.oneof(fc.nat(3), fc.constant(2 ** 45)).map(increment),
-  few: [increment(), increment(0), increment(2), increment(300)],
+  sampleOperations: [increment(), increment(0), increment(2), increment(300)],
 });
 
-test("every increment counts once, however often and in which order entries come", () => {
-  const steps = fc.array(
-    fc.record({
-      at: fc.nat(2),
-      by: fc.nat(1_000),
-      hears: fc.option(fc.nat(2), { nil: undefined }),
-    }),
-  );
-  fc.assert(
-    fc.property(steps, (list) => {
-      const replicas = ["a", "b", "c"].map((node) => new GCounter(node));
-      let sum = 0;
-      for (const { at, by, hears } of list) {
-        const before = replicas[at]!.value;
-        replicas[at]!.increment(by);
-        expect(replicas[at]!.value).toBe(before + by);
-        sum += by;
-        if (hears !== undefined) joinState(replicas[hears]!, encodeState(replicas[at]!), 0);
-      }
-      for (const to of replicas) {
-        for (const from of replicas) joinState(to, encodeState(from), 0);
-        expect(to.value).toBe(sum);
-      }
-    }),
-  );
-});
+testCounterSum((node) => new GCounter(node), fc.nat(1_000), increment);
 
-test("a step that is not whole and >= 0 is refused", () => {
+test("rejects an increment that is not a non-negative safe integer", () => {
   for (const by of [-1, 0.5, Number.NaN, Number.POSITIVE_INFINITY, MAX + 1]) {
     expect(() => new GCounter("a").increment(by)).toThrow(
-      new RangeError(
-        `cannot increment a counter because the step must be a whole number from 0 to 2^53 - 1: got ${by}`,
-      ),
+      new InvalidValueError(`increment must be an integer from 0 to 2^53 - 1, got ${by}`),
     );
   }
 });
 
-test("a step of 0 makes no entry", () => {
+test("creates no entry for an increment of 0", () => {
   const counter = new GCounter("a");
   counter.increment(0);
   expect([counter.size, counter.value]).toEqual([0, 0]);
   expect(counter.join(entryOf("a", 0), 0)).toBe("malformed");
 });
 
-test("counts up to 2^53 - 1, and refuses the step beyond it", () => {
+test("rejects an increment that would exceed 2^53 - 1", () => {
   const counter = new GCounter("a");
   counter.increment(MAX - 1);
   counter.join(entryOf("b", 1), 0);
   expect(counter.value).toBe(MAX);
   expect(() => counter.increment()).toThrow(
-    `cannot increment a counter because its value must be at most 2^53 - 1: got 1 on top of ${MAX}`,
+    `cannot increment counter: adding 1 to ${MAX} would exceed 2^53 - 1`,
   );
   counter.increment(0);
   expect(counter.value).toBe(MAX);
   expect(counter.countOf("a")).toBe(MAX - 1);
 });
 
-test("counts that are too much together stop at 2^53 - 1, and their entries stay exact", () => {
+test("saturates the sum at 2^53 - 1 while per-node counts stay exact", () => {
   const counter = new GCounter("a");
   counter.increment(5);
   for (const node of ["b", "c", "d"]) counter.join(entryOf(node, MAX), 0);
@@ -97,7 +72,7 @@ test("counts that are too much together stop at 2^53 - 1, and their entries stay
   expect(counter.countOf("e")).toBe(0);
 });
 
-test("versions are the counts", () => {
+test("uses each node's count as its version", () => {
   const counter = new GCounter("b");
   counter.increment(3);
   counter.join(entryOf("a", 7), 0);
@@ -120,7 +95,7 @@ test("versions are the counts", () => {
   expect(counter.versions.seen().get("a")).toBe(7);
 });
 
-test("is written in these bytes, now and for ever", () => {
+test("matches the golden encoding and digest", () => {
   const counter = new GCounter("a");
   expect(hex(encodeState(counter))).toBe("00");
   counter.increment();
@@ -129,8 +104,8 @@ test("is written in these bytes, now and for ever", () => {
   expect(stateDigest(counter)).toBe("230d1e431db09bd4");
 });
 
-test("a counter without a name is refused, and so is an entry of nobody", () => {
-  expect(() => new GCounter("")).toThrow("cannot make a counter because its node has no name");
+test("rejects an empty node name in the constructor and in entries", () => {
+  expect(() => new GCounter("")).toThrow("node name must not be empty");
   const counter = new GCounter("a");
   const entry = Uint8Array.of(0, 1);
   expect(counter.join(entry, 0)).toBe("malformed");

@@ -1,5 +1,5 @@
 /**
- * The grow-only set, and its bytes worked out by hand.
+ * Tests GSet operations and encoding.
  *
  * @module
  */
@@ -9,9 +9,9 @@ import { encodeState, joinState } from "../../../robots/crdt/entries.ts";
 import { stateDigest } from "../../../robots/crdt/entry_id.ts";
 import { GSet } from "../../../robots/crdt/g_set.ts";
 import { fromHex, hex } from "../../support/crdt_histories.ts";
-import { holdsTheLaws } from "../../support/crdt_laws.ts";
+import { testCrdtLaws } from "../../support/crdt_laws.ts";
 
-/** Short texts over few letters, halves of surrogate pairs and a character of two units among them. */
+/** Generates short strings from a small alphabet that includes lone and paired surrogates. */
 const texts = fc.string({
   unit: fc.constantFrom("a", "b", "é", "\ud83d\ude00", "\ud83d", "\ude00", "\uffff", "\0"),
   maxLength: 3,
@@ -23,14 +23,14 @@ function setOf(elements: Iterable<string>): GSet {
   return set;
 }
 
-holdsTheLaws<GSet>({
+testCrdtLaws<GSet>({
   name: "g_set",
   make: () => new GSet(),
   operation: texts.map((element) => (set: GSet) => void set.add(element)),
-  few: ["", "a", "é", "aa"].map((element) => (set) => void set.add(element)),
+  sampleOperations: ["", "a", "é", "aa"].map((element) => (set) => void set.add(element)),
 });
 
-test("has what was added, each once, in order", () => {
+test("returns added elements sorted and without duplicates", () => {
   fc.assert(
     fc.property(fc.array(texts), (elements) => {
       const set = new GSet();
@@ -48,18 +48,18 @@ test("has what was added, each once, in order", () => {
   );
 });
 
-test("has the union of what two have", () => {
+test("joins two sets into their union", () => {
   fc.assert(
-    fc.property(fc.array(texts), fc.array(texts), (ours, theirs) => {
-      const set = setOf(ours);
-      joinState(set, encodeState(setOf(theirs)), 0);
-      expect([...set.elements()]).toEqual([...setOf([...ours, ...theirs]).elements()]);
+    fc.property(fc.array(texts), fc.array(texts), (local, remote) => {
+      const set = setOf(local);
+      joinState(set, encodeState(setOf(remote)), 0);
+      expect([...set.elements()]).toEqual([...setOf([...local, ...remote]).elements()]);
     }),
   );
 });
 
-test("is written in these bytes, now and for ever", () => {
-  // Two entries: of 2 bytes, a text of 1, "a"; of 3 bytes, a text of 2, "é".
+test("matches the golden encoding and digest", () => {
+  // Two length-prefixed entries, each containing a length-prefixed string: "a" and "é".
   expect(encodeState(setOf(["é", "a"]))).toEqual(fromHex("02 02 0161 03 02c3a9"));
   expect(stateDigest(setOf(["é", "a"]))).toBe("d67ddd88090ba3e9");
   expect(hex(encodeState(new GSet()))).toBe("00");

@@ -1,6 +1,5 @@
 /**
- * Hybrid logical clocks: whatever wall clocks and peers do, later writes have later stamps, and stamps
- * stay near the time.
+ * Tests that hybrid logical clocks stay monotonic and close to wall time under arbitrary skew.
  *
  * @module
  */
@@ -14,7 +13,7 @@ import {
   HybridLogicalClock,
   isAhead,
   readStamp,
-  type Stamp,
+  type HlcTimestamp,
   WALL_MS_MAX,
   writeStamp,
 } from "../../../robots/crdt/hybrid_logical_clock.ts";
@@ -26,7 +25,7 @@ import {
 } from "../../../robots/crdt/vector_clock.ts";
 import { fromHex, hex } from "../../support/crdt_histories.ts";
 
-/** Steady, backwards, far away, and what no clock should show. */
+/** Generates ordinary, negative, fractional and extreme wall times. */
 const times = fc.oneof(
   fc.integer({ min: 0, max: 200_000 }),
   fc.double({ min: -1e6, max: 1e15, noNaN: true }),
@@ -40,55 +39,55 @@ const stamps = fc.record({
   node: fc.constantFrom("", "a", "b", "\uffff"),
 });
 
-function encoded(stamp: Stamp): Uint8Array {
+function encode(stamp: HlcTimestamp): Uint8Array {
   const writer = new ByteWriter();
   writeStamp(writer, stamp);
   return writer.finish();
 }
 
-function read(bytes: Uint8Array): Stamp | undefined {
+function read(bytes: Uint8Array): HlcTimestamp | undefined {
   const reader = new ByteReader(bytes);
   const stamp = readStamp(reader);
   return reader.end ? stamp : undefined;
 }
 
-describe("a clock", () => {
+describe("HybridLogicalClock", () => {
   test.each([Number.NaN, Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY])(
-    "gives no stamp at %d, and believes none there is no time for",
+    "rejects a wall time of %d without changing the clock",
     (nowMs) => {
       const clock = new HybridLogicalClock("a");
-      expect(() => clock.next(nowMs)).toThrow(
-        `cannot give a stamp because the time must be a finite number: got ${nowMs}`,
-      );
+      expect(() => clock.next(nowMs)).toThrow(`nowMs must be a finite number, got ${nowMs}`);
       expect(clock.next(5)).toEqual({ era: 0, wallMs: 5, counter: 0, node: "a" });
-      const isEver = nowMs === Number.POSITIVE_INFINITY;
-      expect(isAhead(clock.latest, nowMs)).toBe(!isEver);
+      const isInfinite = nowMs === Number.POSITIVE_INFINITY;
+      expect(isAhead(clock.latest, nowMs)).toBe(!isInfinite);
     },
   );
 
-  test("gives no stamp that nobody could read", () => {
+  test("throws when the eras are exhausted", () => {
     const clock = new HybridLogicalClock("a");
     clock.observe({ era: WALL_MS_MAX, wallMs: WALL_MS_MAX, counter: COUNTER_MAX });
-    expect(() => clock.next(WALL_MS_MAX)).toThrow(/^cannot give a stamp because there are at most/);
+    expect(() => clock.next(WALL_MS_MAX)).toThrow(
+      /^cannot issue timestamp: all \d+ eras are exhausted/,
+    );
     expect(() => clock.next(0)).toThrow(RangeError);
   });
 
-  test("gives later and later stamps, whatever time it is told", () => {
+  test("issues strictly increasing timestamps for any sequence of wall times", () => {
     fc.assert(
       fc.property(fc.array(times), (list) => {
         const clock = new HybridLogicalClock("a");
-        let last: Stamp | undefined;
+        let last: HlcTimestamp | undefined;
         for (const nowMs of list) {
           const stamp = clock.next(nowMs);
           if (last !== undefined) expect(compareStamps(last, stamp)).toBeLessThan(0);
-          expect(read(encoded(stamp))).toEqual(stamp);
+          expect(read(encode(stamp))).toEqual(stamp);
           last = stamp;
         }
       }),
     );
   });
 
-  test("gives the time itself when it is later than all that was", () => {
+  test("uses the wall time when it advances and increments the counter otherwise", () => {
     const clock = new HybridLogicalClock("a");
     expect(clock.next(5)).toEqual({ era: 0, wallMs: 5, counter: 0, node: "a" });
     expect(clock.next(5.9)).toEqual({ era: 0, wallMs: 5, counter: 1, node: "a" });
@@ -96,21 +95,21 @@ describe("a clock", () => {
     expect(clock.next(6)).toEqual({ era: 0, wallMs: 6, counter: 0, node: "a" });
   });
 
-  test("gives stamps later than those it has observed, and keeps near the time, whatever they are", () => {
+  test("issues timestamps later than any observed and within a minute of wall time", () => {
     const steps = fc.array(
       fc.record({ nowMs: times, observes: fc.option(stamps, { nil: undefined }) }),
     );
     fc.assert(
       fc.property(steps, (list) => {
         const clock = new HybridLogicalClock("a");
-        let last: Stamp = { era: 0, wallMs: 0, counter: 0, node: "" };
+        let last: HlcTimestamp = { era: 0, wallMs: 0, counter: 0, node: "" };
         for (const { nowMs, observes } of list) {
           if (observes === undefined) {
             const stamp = clock.next(nowMs);
-            const shownMs = Math.min(Math.max(0, Math.trunc(nowMs)), WALL_MS_MAX);
+            const clampedMs = Math.min(Math.max(0, Math.trunc(nowMs)), WALL_MS_MAX);
             expect(compareStamps(last, stamp)).toBeLessThan(0);
-            expect(stamp.wallMs).toBeGreaterThanOrEqual(shownMs);
-            expect(stamp.wallMs).toBeLessThanOrEqual(shownMs + FUTURE_MS_MAX);
+            expect(stamp.wallMs).toBeGreaterThanOrEqual(clampedMs);
+            expect(stamp.wallMs).toBeLessThanOrEqual(clampedMs + FUTURE_MS_MAX);
             expect(stamp.era).toBeLessThanOrEqual(last.era + 1);
             last = stamp;
           } else {
@@ -123,7 +122,7 @@ describe("a clock", () => {
     );
   });
 
-  test("follows a stamp a minute ahead, and begins an era after one further ahead", () => {
+  test("adopts a timestamp up to a minute ahead and starts a new era beyond that", () => {
     const clock = new HybridLogicalClock("a");
     clock.observe({ era: 0, wallMs: FUTURE_MS_MAX + 10, counter: 0 });
     expect(clock.next(10)).toEqual({
@@ -136,7 +135,7 @@ describe("a clock", () => {
     expect(clock.next(10)).toEqual({ era: 1, wallMs: 10, counter: 0, node: "a" });
   });
 
-  test("keeps the greater counter of one millisecond", () => {
+  test("keeps the highest counter observed within a millisecond", () => {
     const clock = new HybridLogicalClock("a");
     clock.observe({ era: 0, wallMs: 10, counter: 7 });
     clock.observe({ era: 0, wallMs: 10, counter: 3 });
@@ -144,20 +143,20 @@ describe("a clock", () => {
     expect(clock.next(10)).toEqual({ era: 0, wallMs: 10, counter: 8, node: "a" });
   });
 
-  test("begins an era when the counter is full", () => {
+  test("starts a new era when the counter overflows", () => {
     const clock = new HybridLogicalClock("a");
     clock.observe({ era: 0, wallMs: 10, counter: COUNTER_MAX });
     expect(clock.next(10)).toEqual({ era: 1, wallMs: 10, counter: 0, node: "a" });
   });
 });
 
-test("what knew of a write has a later stamp, with clocks that are wrong by any time", () => {
+test("preserves causal order under arbitrary clock skew", () => {
   const skew = fc.oneof(fc.nat(30_000), fc.nat(1e10));
   const skews = fc.tuple(skew, skew, skew);
   const steps = fc.array(
     fc.record({
       at: fc.nat(2),
-      hears: fc.option(fc.nat(2), { nil: undefined }),
+      syncPeer: fc.option(fc.nat(2), { nil: undefined }),
       afterMs: fc.nat(100),
     }),
   );
@@ -166,21 +165,21 @@ test("what knew of a write has a later stamp, with clocks that are wrong by any 
       const nodes = ["a", "b", "c"].map((name) => ({
         hybrid: new HybridLogicalClock(name),
         vector: new Map() as VectorClock,
-        last: undefined as Stamp | undefined,
+        last: undefined as HlcTimestamp | undefined,
       }));
-      const writes: { stamp: Stamp; vector: VectorClock }[] = [];
+      const writes: { stamp: HlcTimestamp; vector: VectorClock }[] = [];
       let trueMs = 0;
-      for (const { at, hears, afterMs } of list) {
+      for (const { at, syncPeer, afterMs } of list) {
         trueMs += afterMs;
         const node = nodes[at]!;
         const nowMs = trueMs + skewMs[at]!;
-        if (hears === undefined) {
+        if (syncPeer === undefined) {
           node.last = node.hybrid.next(nowMs);
           node.vector = tick(node.vector, node.hybrid.node);
           writes.push({ stamp: node.last, vector: node.vector });
           continue;
         }
-        const { last, vector } = nodes[hears]!;
+        const { last, vector } = nodes[syncPeer]!;
         if (last !== undefined) node.hybrid.observe(last);
         if (last !== undefined && (node.last === undefined || compareStamps(last, node.last) > 0)) {
           node.last = last;
@@ -189,9 +188,9 @@ test("what knew of a write has a later stamp, with clocks that are wrong by any 
       }
       for (const a of writes) {
         for (const b of writes) {
-          const knewOf = compareClocks(a.vector, b.vector) === "before";
-          expect(!knewOf || compareStamps(a.stamp, b.stamp) < 0).toBe(true);
-          // And no two writes share a stamp.
+          const happenedBefore = compareClocks(a.vector, b.vector) === "before";
+          expect(!happenedBefore || compareStamps(a.stamp, b.stamp) < 0).toBe(true);
+          // Timestamps must also be unique.
           expect(compareStamps(a.stamp, b.stamp) === 0).toBe(a === b);
         }
       }
@@ -199,9 +198,9 @@ test("what knew of a write has a later stamp, with clocks that are wrong by any 
   );
 });
 
-describe("stamps", () => {
-  test("are totally ordered: by era, then wall clock, then counter, then node", () => {
-    const ascending: Stamp[] = [
+describe("HlcTimestamp", () => {
+  test("sorts by era, wall time, counter and node", () => {
+    const ascending: HlcTimestamp[] = [
       { era: 0, wallMs: 0, counter: 9, node: "z" },
       { era: 0, wallMs: 1, counter: 0, node: "a" },
       { era: 0, wallMs: 1, counter: 0, node: "b" },
@@ -217,7 +216,7 @@ describe("stamps", () => {
     fc.assert(
       fc.property(stamps, stamps, stamps, (a, b, c) => {
         expect(Math.sign(compareStamps(a, b))).toBe(0 - Math.sign(compareStamps(b, a)));
-        expect(compareStamps(a, b) === 0).toBe(hex(encoded(a)) === hex(encoded(b)));
+        expect(compareStamps(a, b) === 0).toBe(hex(encode(a)) === hex(encode(b)));
         if (compareStamps(a, b) <= 0 && compareStamps(b, c) <= 0) {
           expect(compareStamps(a, c)).toBeLessThanOrEqual(0);
         }
@@ -225,29 +224,29 @@ describe("stamps", () => {
     );
   });
 
-  test("are ahead when nobody can have come to their era", () => {
+  test("isAhead detects an era that is impossible at the current time", () => {
     const stamp = { era: FUTURE_MS_MAX + 5, wallMs: 0, counter: 0, node: "a" };
     expect(isAhead(stamp, 5)).toBe(false);
     expect(isAhead(stamp, 4)).toBe(true);
   });
 
-  test("are written in these bytes, now and for ever", () => {
-    expect(encoded({ era: 0, wallMs: 300, counter: 2, node: "é" })).toEqual(
+  test("matches the golden encoding", () => {
+    expect(encode({ era: 0, wallMs: 300, counter: 2, node: "é" })).toEqual(
       fromHex("00 ac02 02 02c3a9"),
     );
   });
 
-  test("above the maxima are not read", () => {
+  test("fails to decode a timestamp with an out-of-range field", () => {
     const greatest = { era: WALL_MS_MAX, wallMs: WALL_MS_MAX, counter: COUNTER_MAX, node: "a" };
-    expect(read(encoded(greatest))).toEqual(greatest);
-    expect(read(encoded({ ...greatest, wallMs: WALL_MS_MAX + 1 }))).toBeUndefined();
-    expect(read(encoded({ ...greatest, era: WALL_MS_MAX + 1 }))).toBeUndefined();
-    expect(read(encoded({ ...greatest, counter: COUNTER_MAX + 1 }))).toBeUndefined();
-    expect(read(encoded(greatest).subarray(1))).not.toEqual(greatest);
+    expect(read(encode(greatest))).toEqual(greatest);
+    expect(read(encode({ ...greatest, wallMs: WALL_MS_MAX + 1 }))).toBeUndefined();
+    expect(read(encode({ ...greatest, era: WALL_MS_MAX + 1 }))).toBeUndefined();
+    expect(read(encode({ ...greatest, counter: COUNTER_MAX + 1 }))).toBeUndefined();
+    expect(read(encode(greatest).subarray(1))).not.toEqual(greatest);
   });
 
-  test("have the name of their node as it is read again", () => {
+  test("round-trips a node name that contains a lone surrogate", () => {
     const stamp = new HybridLogicalClock("\ud800").next(1);
-    expect(read(encoded(stamp))).toEqual(stamp);
+    expect(read(encode(stamp))).toEqual(stamp);
   });
 });

@@ -1,6 +1,6 @@
 /**
- * What replicas of kv_map tell each other besides entries, and what they make of it. What comes of it
- * in conversations is in ../reconcile/context_exchange_test.ts.
+ * Tests how KvMap encodes and merges causal contexts. See ../reconcile/context_exchange_test.ts for
+ * the exchange protocol.
  *
  * @module
  */
@@ -16,23 +16,23 @@ const TWO = Uint8Array.of(2);
 
 const stampOf = (node: string) => ({ era: 0, wallMs: 5, counter: 1, node });
 
-describe("what others tell of how it stands with them", () => {
-  test("is remembered by node, and what comes late does no harm", () => {
+describe("KvMap.causalContext", () => {
+  test("records each peer's version vector and ignores stale contexts", () => {
     const [a, b] = [new KvMap("a"), new KvMap("b")];
     const early = b.causalContext.encode();
     b.set("x", ONE, 10);
     b.set("x", ONE, 10);
     a.join(b.entry("x")!, 20);
-    for (const told of [b.causalContext.encode(), early]) {
-      expect(a.causalContext.merge(told, "unknown", 100)).toBe(true);
+    for (const context of [b.causalContext.encode(), early]) {
+      expect(a.causalContext.merge(context, "unknown", 100)).toBe(true);
     }
     expect(a.seenBy.get("b")).toEqual(new Map([["b", 2]]));
-    expect(a.seenBy.get("a"), "no more than the first write may be missing").toEqual(new Map());
+    expect(a.seenBy.get("a"), "the first write may still be missing").toEqual(new Map());
     a.causalContext.merge(b.causalContext.encode(), "all", 100);
     expect(a.seenBy.get("a")).toEqual(new Map([["b", 2]]));
   });
 
-  test("takes memory for so many nodes", () => {
+  test("evicts the oldest peers beyond NODES_MAX", () => {
     const a = new KvMap("a");
     for (let i = 0; i < NODES_MAX + 9; i++) {
       a.causalContext.merge(new KvMap(`n${i}`).causalContext.encode(), "unknown", 100);
@@ -44,19 +44,19 @@ describe("what others tell of how it stands with them", () => {
     ]);
   });
 
-  test("does not count where nothing bears it out", () => {
+  test("ignores claimed versions that no entry references", () => {
     const [a, b] = [new KvMap("a"), new KvMap("b")];
     b.set("x", ONE, 10);
     a.join(b.entry("x")!, 20);
     const seen = new Map(Object.entries({ b: Number.MAX_SAFE_INTEGER, z: 9 }));
-    const lie = encodeCausalContext({ stamp: stampOf("c"), seen, collected: seen, cut: seen });
-    expect(a.causalContext.merge(lie, "all", 100)).toBe(true);
+    const forged = encodeCausalContext({ stamp: stampOf("c"), seen, collected: seen, cut: seen });
+    expect(a.causalContext.merge(forged, "all", 100)).toBe(true);
     expect([a.versions.seen(), a.collected]).toEqual([new Map([["b", 1]]), new Map()]);
     b.set("x", TWO, 10);
     expect([a.join(b.entry("x")!, 20), a.get("x")]).toEqual(["added", TWO]);
   });
 
-  test("counts where an entry's clock bears it out", () => {
+  test("adopts claimed versions that an entry's clock references", () => {
     const [a, b, c] = [new KvMap("a"), new KvMap("b"), new KvMap("c")];
     b.set("x", ONE, 10);
     c.join(b.entry("x")!, 20);
@@ -66,7 +66,7 @@ describe("what others tell of how it stands with them", () => {
     expect(a.versions.seen()).toEqual(new Map(Object.entries({ b: 1, c: 1 })));
   });
 
-  test("forgets a tombstone that another has forgotten, though a dead one's write lost to it", () => {
+  test("removes a tombstone that a peer collected despite a concurrent write from a dead node", () => {
     const [a, b, c] = [new KvMap("a"), new KvMap("b"), new KvMap("c")];
     c.set("x", ONE, 5);
     const late = c.entry("x")!;
@@ -78,11 +78,11 @@ describe("what others tell of how it stands with them", () => {
     expect([a.size, a.collected]).toEqual([0, new Map([["b", 2]])]);
     expect(
       [a, b].map((map) => map.join(late, 30)),
-      "it is news everywhere",
+      "both replicas treat the late write as new",
     ).toEqual(["added", "added"]);
   });
 
-  test("keeps the tombstone for whoever came with what was forgotten", () => {
+  test("retains the tombstone of a resurrected value when merging a peer's context", () => {
     const [a, b] = [new KvMap("a"), new KvMap("b")];
     a.set("x", ONE, 10);
     const old = a.entry("x")!;
@@ -102,7 +102,7 @@ describe("what others tell of how it stands with them", () => {
     expect([a.size, a.has("x"), b.size]).toEqual([1, false, 0]);
   });
 
-  test("makes nobody refuse a tombstone that not all have forgotten", () => {
+  test("still accepts a tombstone that is outside the stable cut", () => {
     const [a, b] = [new KvMap("a"), new KvMap("b")];
     b.set("x", ONE, 10);
     b.delete("x", 20);
@@ -116,15 +116,15 @@ describe("what others tell of how it stands with them", () => {
     expect([a.join(b.entry("x")!, 30), a.size, a.has("x")]).toEqual(["added", 1, false]);
   });
 
-  test("is refused, and changes nothing, when it is malformed", () => {
+  test("rejects a malformed context without changing the state", () => {
     const [a, b] = [new KvMap("a"), new KvMap("b")];
     b.set("x", ONE, 10);
-    const told = b.causalContext.encode();
+    const context = b.causalContext.encode();
     const bad = [
-      told.subarray(0, -1),
-      Uint8Array.of(...told, 0),
+      context.subarray(0, -1),
+      Uint8Array.of(...context, 0),
       Uint8Array.of(0, 0, 0, 0, 0),
-      // More collected than seen, and an origin that was not seen.
+      // A collected version above the seen version, then a seen version of 0.
       Uint8Array.of(0, 0, 0, 1, 98, 1, 1, 98, 1, 2, 0),
       Uint8Array.of(0, 0, 0, 1, 98, 1, 1, 98, 0, 0, 0),
     ];
@@ -135,7 +135,7 @@ describe("what others tell of how it stands with them", () => {
     expect([a.seenBy.size, a.seenBy.get("a")!.size]).toEqual([1, 0]);
   });
 
-  test("has the same bytes for ever", () => {
+  test("matches the golden encoding", () => {
     const [seen, collected, cut] = [
       new Map(Object.entries({ b: 9, a: 5 })),
       new Map([["b", 7]]),

@@ -1,6 +1,6 @@
 /**
- * The map of the mesh: who wins, what is deleted, what clocks tell, and its bytes. What is forgotten is
- * in kv_map_collection_test.ts.
+ * Tests KvMap conflict resolution, deletion, clocks and encoding. See kv_map_collection_test.ts for
+ * garbage collection.
  *
  * @module
  */
@@ -10,7 +10,7 @@ import { encodeState, joinState } from "../../../robots/crdt/entries.ts";
 import { stateDigest } from "../../../robots/crdt/entry_id.ts";
 import { KvMap } from "../../../robots/crdt/kv_map.ts";
 import { hex } from "../../support/crdt_histories.ts";
-import { holdsTheLaws } from "../../support/crdt_laws.ts";
+import { testCrdtLaws } from "../../support/crdt_laws.ts";
 import { forgedWrite as forged } from "../../support/kv_world.ts";
 
 const HOUR_MS = 3_600_000;
@@ -23,23 +23,23 @@ const remove = (key: string) => (map: KvMap, nowMs: number) => void map.delete(k
 
 const someKey = fc.constantFrom("", "x", "y");
 
-holdsTheLaws<KvMap>({
+testCrdtLaws<KvMap>({
   name: "kv_map",
   make: (node) => new KvMap(node),
   operation: fc.oneof(
     fc.tuple(someKey, fc.nat(2)).map(([key, value]) => set(key, value)),
     someKey.map(remove),
   ),
-  few: [set("x", 1), set("x", 2), remove("x"), set("y", 1)],
+  sampleOperations: [set("x", 1), set("x", 2), remove("x"), set("y", 1)],
 });
 
-function tell(from: KvMap, to: KvMap, nowMs: number): void {
+function push(from: KvMap, to: KvMap, nowMs: number): void {
   joinState(to, encodeState(from), nowMs);
 }
 
-function meet(a: KvMap, b: KvMap, nowMs: number): void {
-  tell(a, b, nowMs);
-  tell(b, a, nowMs);
+function sync(a: KvMap, b: KvMap, nowMs: number): void {
+  push(a, b, nowMs);
+  push(b, a, nowMs);
   expect(encodeState(a)).toEqual(encodeState(b));
 }
 
@@ -47,8 +47,8 @@ function pair(): [KvMap, KvMap] {
   return [new KvMap("a"), new KvMap("b")];
 }
 
-describe("a key", () => {
-  test("is there from the set to the delete, which leaves a tombstone", () => {
+describe("KvMap set and delete", () => {
+  test("stores a value on set and leaves a tombstone on delete", () => {
     const map = new KvMap("a");
     map.set("x", Uint8Array.of(1), 5);
     map.set("y", Uint8Array.of(2), 5);
@@ -63,7 +63,7 @@ describe("a key", () => {
     expect([map.history("y")?.deleted, map.history("z")]).toEqual([true, undefined]);
   });
 
-  test("that has no value is not deleted: nothing is written", () => {
+  test("writes nothing when deleting an absent key", () => {
     const map = new KvMap("a");
     expect([map.delete("x", 5), map.size]).toEqual([undefined, 0]);
     map.set("x", Uint8Array.of(1), 5);
@@ -71,7 +71,7 @@ describe("a key", () => {
     expect([map.delete("x", 5), map.versions.seen()]).toEqual([undefined, new Map([["a", 2]])]);
   });
 
-  test("has a copy of what it was set to", () => {
+  test("copies the value on set", () => {
     const map = new KvMap("a");
     const value = Uint8Array.of(1);
     map.set("x", value, 5);
@@ -79,11 +79,11 @@ describe("a key", () => {
     expect(map.get("x")).toEqual(Uint8Array.of(1));
   });
 
-  test("has a text as others get it", () => {
+  test("replicates strings and replaces lone surrogates", () => {
     const [a, b] = pair();
     for (const text of ["[1,2]", "é", "", "x".repeat(1000)]) {
       a.set("x", text, 5);
-      tell(a, b, 5);
+      push(a, b, 5);
       expect(b.get("x")).toBe(text);
     }
     a.set("x", "\ud800", 5);
@@ -91,35 +91,35 @@ describe("a key", () => {
   });
 });
 
-describe("a deleted value", () => {
-  test("is not resurrected by a late duplicate of the old write", () => {
+describe("KvMap tombstones", () => {
+  test("does not resurrect a key on a late duplicate of the old write", () => {
     const [a, b] = pair();
     a.set("x", Uint8Array.of(1), 10);
     const late = a.entry("x")!;
-    tell(a, b, 10);
+    push(a, b, 10);
     b.delete("x", 20);
-    meet(a, b, 20);
+    sync(a, b, 20);
     expect([a.join(late, 30), b.join(late, 30)]).toEqual(["known", "known"]);
     expect([a.has("x"), b.has("x")]).toEqual([false, false]);
   });
 
-  test("is not resurrected by a node with a slow clock whose delete follows a write of a fast one", () => {
+  test("lets a node with a slow clock delete a write from a node with a fast clock", () => {
     const [fast, slow] = pair();
     fast.set("x", Uint8Array.of(1), 50_000);
-    tell(fast, slow, 1_000);
+    push(fast, slow, 1_000);
     slow.delete("x", 1_000);
-    meet(fast, slow, 50_000);
+    sync(fast, slow, 50_000);
     expect(fast.has("x")).toBe(false);
   });
 
-  test("and a concurrent write: the later stamp wins, and it shows that they did not know of each other", () => {
+  test("resolves a concurrent write and delete by timestamp and marks the key as contested", () => {
     for (const [deletedMs, wroteMs, survives] of [
       [20, 30, true],
       [30, 20, false],
     ] as const) {
       const [a, b] = pair();
       a.set("x", Uint8Array.of(1), 10);
-      meet(a, b, 10);
+      sync(a, b, 10);
       a.delete("x", deletedMs);
       b.set("x", Uint8Array.of(2), wroteMs);
       const [deletion, write] = [a.entry("x")!, b.entry("x")!];
@@ -128,54 +128,54 @@ describe("a deleted value", () => {
       expect([a.has("x"), b.has("x")]).toEqual([survives, survives]);
       expect([a.history("x")!.contested, b.history("x")!.contested]).toEqual([true, true]);
       b.set("x", Uint8Array.of(3), 50);
-      meet(a, b, 50);
+      sync(a, b, 50);
       expect([a.history("x")!.contested, b.history("x")!.contested]).toEqual([false, false]);
     }
   });
 });
 
-describe("clocks that differ", () => {
-  test("a writer an hour behind overwrites what it has seen, and wins", () => {
+describe("KvMap with clock skew", () => {
+  test("lets a writer that is an hour behind overwrite a value it has seen", () => {
     const [a, b] = pair();
     a.set("x", Uint8Array.of(1), HOUR_MS);
-    tell(a, b, 0);
+    push(a, b, 0);
     expect(b.get("x")).toEqual(Uint8Array.of(1));
     b.set("x", Uint8Array.of(2), 10);
     expect(b.history("x")!.stamp).toEqual({ era: 1, wallMs: 10, counter: 0, node: "b" });
-    meet(a, b, HOUR_MS);
+    sync(a, b, HOUR_MS);
     expect(a.get("x")).toEqual(Uint8Array.of(2));
     a.set("x", Uint8Array.of(3), HOUR_MS);
-    meet(a, b, 20);
+    sync(a, b, 20);
     expect(b.get("x")).toEqual(Uint8Array.of(3));
   });
 
-  test("a writer whose clock was a day ahead once is heard at once, then and ever after", () => {
+  test("keeps accepting writes from a node whose clock was briefly a day ahead", () => {
     const [a, b] = pair();
     b.set("once", Uint8Array.of(1), DAY_MS);
     for (const nowMs of [10, 20]) {
       b.set(`at ${nowMs}`, Uint8Array.of(1), nowMs);
-      meet(a, b, nowMs);
+      sync(a, b, nowMs);
       expect(a.history(`at ${nowMs}`)!.stamp.wallMs).toBe(nowMs);
     }
     expect(a.liveKeys()).toEqual(["at 10", "at 20", "once"]);
-    expect(a.set("x", Uint8Array.of(1), 30).wallMs, "nobody's clock is moved").toBe(30);
+    expect(a.set("x", Uint8Array.of(1), 30).wallMs, "the peer's clock does not jump").toBe(30);
   });
 
-  test("who has only heard what another has forgotten still writes later than it", () => {
+  test("orders a new write after a tombstone known only from a peer's context", () => {
     const [a, b, c] = [new KvMap("a"), new KvMap("b"), new KvMap("c")];
     a.set("x", Uint8Array.of(1), DAY_MS);
     a.delete("x", DAY_MS);
-    tell(a, b, 10);
+    push(a, b, 10);
     b.causalContext.merge(a.causalContext.encode(), "all", 10);
     a.collect(new Map([["b", b.versions.seen()]]));
-    expect([a.size, b.size], "b has not forgotten it").toEqual([0, 1]);
+    expect([a.size, b.size], "b still has the tombstone").toEqual([0, 1]);
     c.causalContext.merge(a.causalContext.encode(), "all", 10);
     c.set("x", Uint8Array.of(2), 10);
-    tell(c, b, 10);
+    push(c, b, 10);
     expect(b.get("x")).toEqual(Uint8Array.of(2));
   });
 
-  test("a clock that is set back does not make later writes lose", () => {
+  test("lets later writes win after the wall clock moves backward", () => {
     const map = new KvMap("a");
     map.set("x", Uint8Array.of(1), HOUR_MS);
     const old = map.entry("x")!;
@@ -188,15 +188,15 @@ describe("clocks that differ", () => {
     expect(other.get("x")).toEqual(Uint8Array.of(2));
   });
 
-  test("writes of two nodes in the same millisecond are ordered by node, everywhere", () => {
+  test("breaks same-millisecond ties by node name on every replica", () => {
     const [a, b] = pair();
     a.set("x", Uint8Array.of(9), 10);
     b.set("x", Uint8Array.of(1), 10);
-    meet(a, b, 10);
+    sync(a, b, 10);
     expect([a.get("x"), b.get("x")]).toEqual([Uint8Array.of(1), Uint8Array.of(1)]);
   });
 
-  test("a write that knew of another never loses to it, whatever the clocks show", () => {
+  test("never lets a write lose to its causal predecessor under any skew", () => {
     const step = fc.record({
       at: fc.nat(2),
       from: fc.option(fc.nat(2), { nil: undefined }),
@@ -213,11 +213,11 @@ describe("clocks that differ", () => {
             continue;
           }
           const before = map.entry("x");
-          const heard = map.history("x");
+          const previous = map.history("x");
           const stamp = isDelete ? map.delete("x", nowMs) : map.set("x", Uint8Array.of(1), nowMs);
           if (before === undefined || stamp === undefined) continue;
           expect(map.history("x")).toMatchObject({ stamp, contested: false });
-          for (const [node, number] of heard!.clock) {
+          for (const [node, number] of previous!.clock) {
             expect(map.history("x")!.clock.get(node)).toBeGreaterThanOrEqual(number);
           }
           const reader = new KvMap("z");
@@ -229,47 +229,47 @@ describe("clocks that differ", () => {
   });
 });
 
-describe("vector clocks", () => {
-  test("count what the writer knew of, with its own writes to all keys in one sequence", () => {
+describe("KvMap vector clocks", () => {
+  test("records observed writes using one sequence per node across all keys", () => {
     const [a, b] = pair();
     a.set("y", Uint8Array.of(1), 10);
     a.set("x", Uint8Array.of(1), 10);
-    tell(a, b, 10);
+    push(a, b, 10);
     b.set("x", Uint8Array.of(2), 10);
     expect(b.history("x")!.clock).toEqual(new Map(Object.entries({ a: 2, b: 1 })));
   });
 
-  test("tell what was overwritten unseen from what was overwritten", () => {
+  test("distinguishes concurrent writes from causal overwrites", () => {
     const [a, b] = pair();
     a.set("x", Uint8Array.of(1), 10);
     b.set("x", Uint8Array.of(2), 20);
-    tell(b, a, 20);
+    push(b, a, 20);
     expect([a.history("x")!.contested, b.history("x")!.contested]).toEqual([true, false]);
     a.set("x", Uint8Array.of(3), 30);
     expect(a.history("x")).toMatchObject({
       clock: new Map(Object.entries({ a: 2, b: 1 })),
       contested: false,
     });
-    tell(a, b, 30);
+    push(a, b, 30);
     expect(b.history("x")!.contested).toBe(false);
   });
 
-  test("of a write that is known to have lost are remembered when the next write is made", () => {
+  test("includes a known losing write in the next write's clock", () => {
     const [a, b] = pair();
     a.set("x", Uint8Array.of(1), 10);
     b.set("x", Uint8Array.of(2), 20);
-    tell(a, b, 20);
+    push(a, b, 20);
     expect(b.history("x")).toMatchObject({ clock: new Map([["b", 1]]), contested: true });
     b.delete("x", 20);
     expect(b.history("x")!.clock).toEqual(new Map(Object.entries({ a: 1, b: 2 })));
   });
 });
 
-describe("versions", () => {
-  test("never claim what will be written here", () => {
+describe("KvMap.versions", () => {
+  test("ignores a peer's claim to have seen future local writes", () => {
     const map = new KvMap("a");
     map.set("x", Uint8Array.of(1), 10);
-    map.versions.mention("b", 9);
+    map.versions.markReferenced("b", 9);
     map.versions.adopt(new Map(Object.entries({ a: 9, b: 9 })));
     expect(map.versions.seen()).toEqual(new Map(Object.entries({ a: 1, b: 9 })));
     map.set("x", Uint8Array.of(2), 10);
@@ -278,25 +278,25 @@ describe("versions", () => {
     expect(map.versions.seen().get("b")).toBe(9);
   });
 
-  test("go on where they were when a node hears of its own writes again", () => {
+  test("continues the version sequence after restoring local writes from a peer", () => {
     const [a, b] = pair();
     a.set("x", Uint8Array.of(1), 10);
     a.set("x", Uint8Array.of(2), 10);
-    tell(a, b, 10);
-    const again = new KvMap("a");
-    tell(b, again, 10);
-    expect(again.versions.seen(), "the first may be missing").toEqual(new Map());
-    again.set("x", Uint8Array.of(3), 10);
-    expect(again.history("x")!.clock).toEqual(new Map([["a", 3]]));
-    again.versions.adopt(b.versions.seen());
-    again.versions.adopt(new Map([["a", 2]]));
-    expect(again.versions.seen()).toEqual(new Map([["a", 3]]));
+    push(a, b, 10);
+    const restarted = new KvMap("a");
+    push(b, restarted, 10);
+    expect(restarted.versions.seen(), "the first write may be missing").toEqual(new Map());
+    restarted.set("x", Uint8Array.of(3), 10);
+    expect(restarted.history("x")!.clock).toEqual(new Map([["a", 3]]));
+    restarted.versions.adopt(b.versions.seen());
+    restarted.versions.adopt(new Map([["a", 2]]));
+    expect(restarted.versions.seen()).toEqual(new Map([["a", 3]]));
   });
 
-  test("that were overwritten before they came are a gap until a peer has sent all it has", () => {
+  test("treats superseded versions as a gap until the peer's vector is adopted", () => {
     const [a, b] = pair();
     for (const key of ["x", "y", "x", "z"]) a.set(key, Uint8Array.of(1), 10);
-    tell(a, b, 10);
+    push(a, b, 10);
     expect([b.versions.seen(), b.versions.beyond()]).toEqual([
       new Map(),
       [{ origin: "a", from: 2, to: 4 }],
@@ -309,16 +309,16 @@ describe("versions", () => {
     ]);
   });
 
-  test("of a write that has lost when it comes fill a gap, too", () => {
+  test("fills a gap when a superseded write arrives late", () => {
     const [a, b] = pair();
     a.set("x", Uint8Array.of(1), 10);
     const late = a.entry("x")!;
     a.set("x", Uint8Array.of(2), 10);
-    tell(a, b, 10);
+    push(a, b, 10);
     expect([b.join(late, 10), b.versions.seen()]).toEqual(["known", new Map([["a", 2]])]);
   });
 
-  test("far away cost no time, and leave no room only for a node that has them itself", () => {
+  test("handles the maximum version and blocks writes only on the node that reached it", () => {
     const last = Number.MAX_SAFE_INTEGER;
     const map = new KvMap("a");
     map.join(forged(5, "b", [["b", last]], 1), 5);
@@ -331,13 +331,13 @@ describe("versions", () => {
   });
 });
 
-test("its bytes and digest are these for ever", () => {
+test("matches the golden encoding and digest", () => {
   const [a, b] = pair();
   a.set("k", Uint8Array.of(7, 8), 300);
-  tell(a, b, 300);
+  push(a, b, 300);
   b.delete("k", 300);
   b.set("l", Uint8Array.of(9), 301);
-  // Two entries: length; key; era, wall clock, counter and node; the clock; the value, if there is one.
+  // Two entries, each encoded as length, key, timestamp, vector clock and optional value.
   expect(hex(encodeState(b))).toBe(
     ["02", "10016b00ac020101620201610101620100", "0f016c00ad0200016201016202010109"].join(""),
   );

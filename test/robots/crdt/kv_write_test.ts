@@ -1,5 +1,5 @@
 /**
- * Writes of kv_map that only a broken node makes: their join is one still, and what is none is refused.
+ * Tests how KvMap handles tied and malformed writes from faulty nodes.
  *
  * @module
  */
@@ -7,13 +7,13 @@ import { describe, expect, test } from "vitest";
 import { KvMap } from "../../../robots/crdt/kv_map.ts";
 import { forgedWrite as forged } from "../../support/kv_world.ts";
 
-describe("writes with one stamp, as only a broken node makes them", () => {
+describe("KvMap writes from a faulty node", () => {
   const value = forged(5, "a", [["a", 1]], 1);
   const greater = forged(5, "a", [["a", 1]], 2);
-  // The same, but for the kind of its value.
+  // Identical to `value` except for the value type.
   const text = forged(5, "a", [["a", 1]], 1).fill(2, -3, -2);
   const tombstone = forged(5, "a", [["a", 1]]);
-  const knowing = forged(5, "a", [["a", 2]], 2);
+  const newerClock = forged(5, "a", [["a", 2]], 2);
   const others = forged(
     5,
     "a",
@@ -24,13 +24,13 @@ describe("writes with one stamp, as only a broken node makes them", () => {
     2,
   );
 
-  test("are joined alike in any order: a deletion, then a text, then the greater bytes, then both clocks", () => {
+  test("breaks timestamp ties by deletion, type and value, then merges clocks, in any join order", () => {
     for (const [entries, winner] of [
       [[value, greater], greater],
       [[greater, text], text],
       [[value, greater, tombstone], tombstone],
       [
-        [value, knowing, others],
+        [value, newerClock, others],
         forged(
           5,
           "a",
@@ -53,9 +53,9 @@ describe("writes with one stamp, as only a broken node makes them", () => {
   });
 
   test.each([
-    ["a clock that does not count it", forged(5, "a", [["b", 1]], 1)],
+    ["a clock that omits the writer", forged(5, "a", [["b", 1]], 1)],
     [
-      "a clock out of order",
+      "an unsorted clock",
       forged(
         5,
         "a",
@@ -66,10 +66,10 @@ describe("writes with one stamp, as only a broken node makes them", () => {
         1,
       ),
     ],
-    ["a writer without a name", forged(5, "", [["", 1]], 1)],
-    ["neither a value nor a deletion", forged(5, "a", [["a", 1]]).fill(2, -1)],
-    ["more than it needs", Uint8Array.of(...tombstone, 0)],
-  ])("are none with %s", (_, entry) => {
+    ["an empty writer name", forged(5, "", [["", 1]], 1)],
+    ["a string tag but no value", forged(5, "a", [["a", 1]]).fill(2, -1)],
+    ["trailing bytes", Uint8Array.of(...tombstone, 0)],
+  ])("rejects a write with %s", (_, entry) => {
     expect(new KvMap("z").join(entry, 5)).toBe("malformed");
   });
 });

@@ -1,5 +1,5 @@
 /**
- * The map of which the last write of each key wins, deletions included.
+ * Tests LwwMap conflict resolution, deletion and encoding.
  *
  * @module
  */
@@ -10,14 +10,14 @@ import { stateDigest } from "../../../robots/crdt/entry_id.ts";
 import {
   compareStamps,
   FUTURE_MS_MAX,
-  type Stamp,
+  type HlcTimestamp,
 } from "../../../robots/crdt/hybrid_logical_clock.ts";
 import { LwwMap } from "../../../robots/crdt/lww_map.ts";
 import { fromHex, hex } from "../../support/crdt_histories.ts";
-import { holdsTheLaws } from "../../support/crdt_laws.ts";
+import { testCrdtLaws } from "../../support/crdt_laws.ts";
 import { lwwEntry } from "../../support/lww_entry.ts";
 
-const entryOf = (stamp: Stamp, value?: readonly number[], presence?: number) =>
+const entryOf = (stamp: HlcTimestamp, value?: readonly number[], presence?: number) =>
   lwwEntry("k", stamp, value, presence);
 
 const set =
@@ -32,17 +32,17 @@ const remove =
 
 const keys = fc.constantFrom("", "a", "b", "é", "\ud83d");
 
-holdsTheLaws<LwwMap>({
+testCrdtLaws<LwwMap>({
   name: "lww_map",
   make: (node) => new LwwMap(node),
   operation: fc.oneof(
     fc.tuple(keys, fc.array(fc.nat(2), { maxLength: 2 })).map(([key, value]) => set(key, ...value)),
     keys.map(remove),
   ),
-  few: [set("a", 1), set("a", 2), set("b"), remove("a")],
+  sampleOperations: [set("a", 1), set("a", 2), set("b"), remove("a")],
 });
 
-test("each key has its last write or deletion, in every replica", () => {
+test("converges to the last write or deletion of each key", () => {
   const writes = fc.array(
     fc.record({
       at: fc.nat(2),
@@ -54,7 +54,7 @@ test("each key has its last write or deletion, in every replica", () => {
   fc.assert(
     fc.property(writes, (list) => {
       const replicas = ["a", "b", "c"].map((node) => new LwwMap(node));
-      const model = new Map<string, { stamp: Stamp; value: number | undefined }>();
+      const model = new Map<string, { stamp: HlcTimestamp; value: number | undefined }>();
       for (const { at, key: anyKey, value, nowMs } of list) {
         const map = replicas[at]!;
         const key = anyKey.toWellFormed();
@@ -83,19 +83,19 @@ test("each key has its last write or deletion, in every replica", () => {
   );
 });
 
-test("a deleted key does not come back with a replica that slept through it", () => {
-  const awake = new LwwMap("a");
-  const asleep = new LwwMap("b");
-  awake.set("k", Uint8Array.of(1), 1);
-  joinState(asleep, encodeState(awake), 1);
-  awake.delete("k", 2);
-  expect(joinState(awake, encodeState(asleep), 3)).toBe("known");
-  expect(awake.has("k")).toBe(false);
-  expect(joinState(asleep, encodeState(awake), 3)).toBe("added");
-  expect(asleep.has("k")).toBe(false);
+test("does not resurrect a key from a replica that missed the deletion", () => {
+  const online = new LwwMap("a");
+  const offline = new LwwMap("b");
+  online.set("k", Uint8Array.of(1), 1);
+  joinState(offline, encodeState(online), 1);
+  online.delete("k", 2);
+  expect(joinState(online, encodeState(offline), 3)).toBe("known");
+  expect(online.has("k")).toBe(false);
+  expect(joinState(offline, encodeState(online), 3)).toBe("added");
+  expect(offline.has("k")).toBe(false);
 });
 
-test("a deletion of what was never there holds against writes before it", () => {
+test("deleting an absent key supersedes older writes that arrive later", () => {
   const a = new LwwMap("a");
   const b = new LwwMap("b");
   a.set("k", Uint8Array.of(1), 1);
@@ -105,7 +105,7 @@ test("a deletion of what was never there holds against writes before it", () => 
   expect(b.get("k")).toEqual(Uint8Array.of(2));
 });
 
-test("at one stamp a deletion wins, then the greater bytes", () => {
+test("breaks a timestamp tie in favor of a deletion, then the greater value", () => {
   const stamp = { era: 0, wallMs: 1, counter: 0, node: "a" };
   const ascending = [entryOf(stamp, []), entryOf(stamp, [0]), entryOf(stamp, [9]), entryOf(stamp)];
   for (const [at, lesser] of ascending.entries()) {
@@ -119,7 +119,7 @@ test("at one stamp a deletion wins, then the greater bytes", () => {
   }
 });
 
-test("an era that nobody can have reached is ahead, and changes nothing", () => {
+test("rejects an impossible era without changing the state or clock", () => {
   const map = new LwwMap("a");
   map.set("k", Uint8Array.of(1), 100);
   const far = entryOf({ era: FUTURE_MS_MAX + 101, wallMs: 0, counter: 0, node: "b" });
@@ -133,7 +133,7 @@ test("an era that nobody can have reached is ahead, and changes nothing", () => 
   });
 });
 
-test("a write is later than those of all keys that have come", () => {
+test("timestamps a write later than all received writes, across keys", () => {
   const map = new LwwMap("a");
   map.join(entryOf({ era: 0, wallMs: 500, counter: 7, node: "b" }, [1]), 100);
   expect(map.set("other", Uint8Array.of(1), 100)).toEqual({
@@ -144,19 +144,20 @@ test("a write is later than those of all keys that have come", () => {
   });
 });
 
-test("what is neither a value nor a deletion is malformed", () => {
+test("rejects an entry with an invalid presence tag", () => {
   const stamp = { era: 0, wallMs: 1, counter: 0, node: "a" };
   expect(new LwwMap("a").join(entryOf(stamp, [1], 2), 1)).toBe("malformed");
   expect(new LwwMap("a").join(entryOf(stamp, [1], 0), 1)).toBe("malformed");
   expect(new LwwMap("a").join(entryOf(stamp, undefined, 1), 1)).toBe("malformed");
 });
 
-test("is written in these bytes, now and for ever", () => {
+test("matches the golden encoding and digest", () => {
   const map = new LwwMap("a");
   expect(hex(encodeState(map))).toBe("00");
   map.set("x", Uint8Array.of(7), 5);
   map.delete("y", 5);
-  // Of 10 bytes: "x", era 0, 5 ms, counter 0, node "a", present, a value of 1 byte. Of 8: "y", counter 1, deleted.
+  // First entry (10 bytes): "x", era 0, 5 ms, counter 0, node "a", present, 1-byte value. Second
+  // entry (8 bytes): "y", counter 1, deleted.
   expect(encodeState(map)).toEqual(
     fromHex("02 0a 0178 00 05 00 0161 01 0107 08 0179 00 05 01 0161 00"),
   );

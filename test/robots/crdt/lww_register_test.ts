@@ -1,5 +1,5 @@
 /**
- * The register of which the last write wins: by stamp, whatever the clocks of its writers do.
+ * Tests LwwRegister conflict resolution under clock skew, and its encoding.
  *
  * @module
  */
@@ -12,15 +12,15 @@ import {
   compareStamps,
   COUNTER_MAX,
   FUTURE_MS_MAX,
-  type Stamp,
+  type HlcTimestamp,
   WALL_MS_MAX,
   writeStamp,
 } from "../../../robots/crdt/hybrid_logical_clock.ts";
 import { LwwRegister } from "../../../robots/crdt/lww_register.ts";
 import { fromHex, hex } from "../../support/crdt_histories.ts";
-import { holdsTheLaws } from "../../support/crdt_laws.ts";
+import { testCrdtLaws } from "../../support/crdt_laws.ts";
 
-function entryOf(stamp: Stamp, ...value: number[]): Uint8Array {
+function entryOf(stamp: HlcTimestamp, ...value: number[]): Uint8Array {
   const writer = new ByteWriter().text("");
   writeStamp(writer, stamp);
   return writer.bytes(Uint8Array.from(value)).finish();
@@ -31,19 +31,19 @@ const set =
   (register: LwwRegister, nowMs: number): void =>
     void register.set(Uint8Array.from(value), nowMs);
 
-holdsTheLaws<LwwRegister>({
+testCrdtLaws<LwwRegister>({
   name: "lww_register",
   make: (node) => new LwwRegister(node),
   operation: fc.array(fc.nat(2), { maxLength: 2 }).map((value) => set(...value)),
-  few: [set(), set(1), set(2), set(1, 0)],
+  sampleOperations: [set(), set(1), set(2), set(1, 0)],
 });
 
-test("the write with the greatest stamp wins, in every replica", () => {
+test("converges to the write with the latest timestamp", () => {
   const writes = fc.array(fc.record({ at: fc.nat(2), value: fc.nat(255), nowMs: fc.nat(50_000) }));
   fc.assert(
     fc.property(writes, (list) => {
       const replicas = ["a", "b", "c"].map((node) => new LwwRegister(node));
-      let last: { stamp: Stamp; value: number } | undefined;
+      let last: { stamp: HlcTimestamp; value: number } | undefined;
       for (const { at, value, nowMs } of list) {
         const stamp = replicas[at]!.set(Uint8Array.of(value), nowMs);
         if (last === undefined || compareStamps(stamp, last.stamp) > 0) last = { stamp, value };
@@ -57,7 +57,7 @@ test("the write with the greatest stamp wins, in every replica", () => {
   );
 });
 
-test("a write that has seen another one wins over it, by however much its clock is behind", () => {
+test("lets a writer with a slow clock overwrite a value it has seen", () => {
   const fast = new LwwRegister("z");
   const slow = new LwwRegister("a");
   fast.set(Uint8Array.of(1), FUTURE_MS_MAX);
@@ -67,7 +67,7 @@ test("a write that has seen another one wins over it, by however much its clock 
   expect(fast.get()).toEqual(Uint8Array.of(2));
 });
 
-test("of writes at the same time, that of the node with the greater name wins", () => {
+test("breaks a same-millisecond tie in favor of the greater node name", () => {
   const a = new LwwRegister("a");
   const b = new LwwRegister("b");
   a.set(Uint8Array.of(9), 5);
@@ -76,7 +76,7 @@ test("of writes at the same time, that of the node with the greater name wins", 
   expect(a.get()).toEqual(Uint8Array.of(1));
 });
 
-test("of two values with one stamp the greater wins: byte by byte, and the longer of two alike", () => {
+test("breaks a timestamp tie in favor of the lexicographically greater value", () => {
   const stamp = { era: 0, wallMs: 1, counter: 0, node: "a" };
   const ascending = [[], [0], [0, 0], [0, 7], [1], [1, 0], [255]];
   for (const [at, lesser] of ascending.entries()) {
@@ -90,7 +90,7 @@ test("of two values with one stamp the greater wins: byte by byte, and the longe
   }
 });
 
-test("a value from the far future is taken in, moves no clock, and the next write wins over it", () => {
+test("accepts a far-future value and lets the next write supersede it at local time", () => {
   const register = new LwwRegister("a");
   const far = entryOf({ era: 0, wallMs: WALL_MS_MAX, counter: 0, node: "b" }, 1);
   expect([register.join(far, 100), register.get()]).toEqual(["added", Uint8Array.of(1)]);
@@ -98,25 +98,25 @@ test("a value from the far future is taken in, moves no clock, and the next writ
   expect([register.join(far, 100), register.get()]).toEqual(["known", Uint8Array.of(2)]);
 });
 
-test("an era that nobody can have reached is ahead until its time has come, and moves no clock", () => {
+test("rejects an impossible era until local time catches up", () => {
   const register = new LwwRegister("a");
   const far = entryOf({ era: FUTURE_MS_MAX + 101, wallMs: 0, counter: 0, node: "b" }, 1);
   expect(register.join(far, 100)).toBe("ahead");
   expect(register.get()).toBeUndefined();
   expect(register.set(Uint8Array.of(2), 100).era).toBe(0);
   expect(register.join(far, 101)).toBe("added");
-  // Now it is here, whatever time it was before.
+  // Once stored, the entry is known regardless of `nowMs`.
   expect(register.join(far, 0)).toBe("known");
 });
 
-test("a value older than the one here is known, however wrong the clock here", () => {
+test("reports an older value as known even if the local clock is far behind", () => {
   const register = new LwwRegister("a");
   register.set(Uint8Array.of(1), 10 * FUTURE_MS_MAX);
   const old = entryOf({ era: 0, wallMs: 5 * FUTURE_MS_MAX, counter: 0, node: "b" }, 1);
   expect(register.join(old, 0)).toBe("known");
 });
 
-test("a write wins over the greatest stamp that a peer can send", () => {
+test("supersedes the highest timestamp that a peer can send", () => {
   const register = new LwwRegister("a");
   const [era, wallMs] = [100 + FUTURE_MS_MAX, WALL_MS_MAX];
   const stamp = { era, wallMs, counter: COUNTER_MAX, node: "\uffff" };
@@ -127,7 +127,7 @@ test("a write wins over the greatest stamp that a peer can send", () => {
   expect(joinState(peer, encodeState(register), 101)).toBe("added");
 });
 
-test("keeps a copy of what it is given", () => {
+test("copies the value on set", () => {
   const register = new LwwRegister("a");
   const value = Buffer.from([1, 2]);
   register.set(value, 0);
@@ -135,18 +135,18 @@ test("keeps a copy of what it is given", () => {
   expect(register.get()).toEqual(Uint8Array.of(1, 2));
 });
 
-test("has no entry under another key", () => {
+test("rejects an entry with a non-empty key", () => {
   const writer = new ByteWriter().text("k");
   writeStamp(writer, { era: 0, wallMs: 1, counter: 0, node: "a" });
   const entry = writer.bytes(Uint8Array.of(1)).finish();
   expect(new LwwRegister("a").join(entry, 1)).toBe("malformed");
 });
 
-test("is written in these bytes, now and for ever", () => {
+test("matches the golden encoding and digest", () => {
   const register = new LwwRegister("a");
   expect(hex(encodeState(register))).toBe("00");
   register.set(Uint8Array.of(1, 2), 300);
-  // One entry of 10 bytes: no key, era 0, 300 ms, counter 0, node "a", a value of 2 bytes.
+  // One 10-byte entry: empty key, era 0, 300 ms, counter 0, node "a", 2-byte value.
   expect(encodeState(register)).toEqual(fromHex("01 0a 00 00 ac02 00 0161 020102"));
   expect(stateDigest(register)).toBe("1fa733be189d72e0");
 });

@@ -1,5 +1,5 @@
 /**
- * Numbers as texts for keys: they sort as numbers do, and there is one text for each.
+ * Tests the order-preserving string encoding of integers.
  *
  * @module
  */
@@ -14,7 +14,7 @@ import {
 
 const numbers = fc.oneof(fc.nat(), fc.maxSafeNat(), fc.nat(200));
 
-test("texts sort as their numbers do, and come back as they were", () => {
+test("encoded integers sort numerically and round-trip", () => {
   fc.assert(
     fc.property(numbers, numbers, (a, b) => {
       expect(orderedNumber(a) < orderedNumber(b)).toBe(a < b);
@@ -36,11 +36,11 @@ test.each([
   "A1",
   "q99999999999999999",
   "a\u0661",
-])("%j is no number", (text) => {
+])("rejects the malformed encoding %j", (text) => {
   expect(parseOrderedNumber(text)).toBeUndefined();
 });
 
-test("a key has any name, and one number", () => {
+test("a numbered key round-trips any name and number", () => {
   fc.assert(
     fc.property(fc.oneof(fc.string(), fc.constant("a/b1/")), numbers, (name, number) => {
       expect(parseNumberedKey(numberedKey(name, number))).toEqual({ name, number });

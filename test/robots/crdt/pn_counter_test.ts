@@ -1,5 +1,5 @@
 /**
- * The counter that grows and shrinks: every step counts once, and no sum is silently wrong.
+ * Tests PnCounter convergence, overflow handling and encoding.
  *
  * @module
  */
@@ -9,13 +9,15 @@ import { ByteWriter } from "../../../robots/crdt/bytes.ts";
 import { encodeState, joinState } from "../../../robots/crdt/entries.ts";
 import { stateDigest } from "../../../robots/crdt/entry_id.ts";
 import { COUNT_MAX, PnCounter } from "../../../robots/crdt/pn_counter.ts";
+import { InvalidValueError } from "../../../robots/errors.ts";
 import { fromHex, hex } from "../../support/crdt_histories.ts";
-import { holdsTheLaws } from "../../support/crdt_laws.ts";
+import { testCrdtLaws } from "../../support/crdt_laws.ts";
+import { testCounterSum } from "./counter_sum.ts";
 
 const MAX = Number.MAX_SAFE_INTEGER;
 
-function entryOf(node: string, added: number, takenAway: number): Uint8Array {
-  return new ByteWriter().text(node).number(added).number(takenAway).finish();
+function entryOf(node: string, added: number, subtracted: number): Uint8Array {
+  return new ByteWriter().text(node).number(added).number(subtracted).finish();
 }
 
 const add =
@@ -23,43 +25,18 @@ const add =
   (counter: PnCounter): void =>
     counter.add(by);
 
-holdsTheLaws<PnCounter>({
+testCrdtLaws<PnCounter>({
   name: "pn_counter",
   make: (node) => new PnCounter(node),
   operation: fc
     .oneof(fc.integer({ min: -3, max: 3 }), fc.constantFrom(2 ** 45, -(2 ** 45)))
     .map(add),
-  few: [add(1), add(-1), add(0), add(300), add(-2)],
+  sampleOperations: [add(1), add(-1), add(0), add(300), add(-2)],
 });
 
-test("every step counts once, however often and in which order entries come", () => {
-  const steps = fc.array(
-    fc.record({
-      at: fc.nat(2),
-      by: fc.integer({ min: -1_000, max: 1_000 }),
-      hears: fc.option(fc.nat(2), { nil: undefined }),
-    }),
-  );
-  fc.assert(
-    fc.property(steps, (list) => {
-      const replicas = ["a", "b", "c"].map((node) => new PnCounter(node));
-      let sum = 0;
-      for (const { at, by, hears } of list) {
-        const before = replicas[at]!.value;
-        replicas[at]!.add(by);
-        expect(replicas[at]!.value).toBe(before + by);
-        sum += by;
-        if (hears !== undefined) joinState(replicas[hears]!, encodeState(replicas[at]!), 0);
-      }
-      for (const to of replicas) {
-        for (const from of replicas) joinState(to, encodeState(from), 0);
-        expect(to.value).toBe(sum);
-      }
-    }),
-  );
-});
+testCounterSum((node) => new PnCounter(node), fc.integer({ min: -1_000, max: 1_000 }), add);
 
-test("a version grows with every step in either direction", () => {
+test("increases the version on both increments and decrements", () => {
   fc.assert(
     fc.property(fc.array(fc.integer({ min: -5, max: 5 })), (steps) => {
       const counter = new PnCounter("a");
@@ -72,31 +49,29 @@ test("a version grows with every step in either direction", () => {
   );
 });
 
-test("a step that is not whole is refused", () => {
+test("rejects a delta that is not a safe integer", () => {
   for (const by of [0.5, Number.NaN, Number.NEGATIVE_INFINITY, MAX + 1, -MAX - 1]) {
     expect(() => new PnCounter("a").add(by)).toThrow(
-      new RangeError(
-        `cannot add to a counter because the step must be a whole number within 2^53 - 1 of 0: got ${by}`,
-      ),
+      new InvalidValueError(`counter delta must be a safe integer, got ${by}`),
     );
   }
 });
 
-test("a step of 0 makes no entry", () => {
+test("creates no entry for a delta of 0", () => {
   const counter = new PnCounter("a");
   counter.add(0);
   expect([counter.size, counter.value]).toEqual([0, 0]);
   expect(counter.join(entryOf("a", 0, 0), 0)).toBe("malformed");
 });
 
-test("one node counts up to its maximum in each direction, and refuses the step beyond it", () => {
+test("enforces the per-node maximum in each direction", () => {
   for (const sign of [1, -1]) {
     const counter = new PnCounter("a");
     counter.add(sign * COUNT_MAX);
     const before = encodeState(counter);
     expect(() => counter.add(sign)).toThrow(
-      new RangeError(
-        `cannot add to a counter because there must be room in its direction, of which 0 is left: got ${sign}`,
+      new InvalidValueError(
+        `cannot add ${sign} to counter: remaining capacity in that direction is 0`,
       ),
     );
     expect(encodeState(counter)).toEqual(before);
@@ -108,7 +83,7 @@ test("one node counts up to its maximum in each direction, and refuses the step 
   }
 });
 
-test("all nodes together count up to 2^53 - 1 in each direction", () => {
+test("limits the total over all nodes to 2^53 - 1 per direction", () => {
   const counter = new PnCounter("a");
   counter.join(entryOf("b", COUNT_MAX, 0), 0);
   counter.join(entryOf("c", COUNT_MAX, 0), 0);
@@ -119,34 +94,34 @@ test("all nodes together count up to 2^53 - 1 in each direction", () => {
   expect(counter.value).toBe(MAX - 1);
 });
 
-test("a sum that is too much stops at 2^53 - 1, and its entries stay exact", () => {
+test("saturates the sum at 2^53 - 1 while per-node totals stay exact", () => {
   const counter = new PnCounter("a");
   counter.add(-7);
   for (const node of ["b", "c", "d"]) counter.join(entryOf(node, COUNT_MAX, 1), 0);
   expect(counter.value).toBe(MAX - 10);
-  expect(counter.countsOf("d")).toEqual({ added: COUNT_MAX, takenAway: 1 });
-  expect(counter.countsOf("e")).toEqual({ added: 0, takenAway: 0 });
+  expect(counter.countsOf("d")).toEqual({ added: COUNT_MAX, subtracted: 1 });
+  expect(counter.countsOf("e")).toEqual({ added: 0, subtracted: 0 });
 });
 
-test("counts above the maximum are malformed", () => {
+test("rejects entries with totals above the maximum", () => {
   const counter = new PnCounter("a");
   expect(counter.join(entryOf("b", COUNT_MAX + 1, 0), 0)).toBe("malformed");
   expect(counter.join(entryOf("b", 0, COUNT_MAX + 1), 0)).toBe("malformed");
   expect(counter.join(entryOf("b", COUNT_MAX, COUNT_MAX), 0)).toBe("added");
 });
 
-test("is written in these bytes, now and for ever", () => {
+test("matches the golden encoding and digest", () => {
   const counter = new PnCounter("a");
   expect(hex(encodeState(counter))).toBe("00");
   counter.add(4);
   counter.add(-300);
-  // One entry of 5 bytes: node "a", 4 added, 300 taken away.
+  // One 5-byte entry: node "a", 4 added, 300 subtracted.
   expect(encodeState(counter)).toEqual(fromHex("01 05 0161 04 ac02"));
   expect(stateDigest(counter)).toBe("e1309c34b1ae3103");
 });
 
-test("a counter without a name is refused, and so is an entry of nobody", () => {
-  expect(() => new PnCounter("")).toThrow("cannot make a counter because its node has no name");
+test("rejects an empty node name in the constructor and in entries", () => {
+  expect(() => new PnCounter("")).toThrow("node name must not be empty");
   const counter = new PnCounter("a");
   const entry = Uint8Array.of(0, 1, 0);
   expect(counter.join(entry, 0)).toBe("malformed");

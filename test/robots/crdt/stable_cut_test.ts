@@ -1,5 +1,5 @@
 /**
- * Stable cuts: found in two looks, and by the same nodes in both.
+ * Tests the two-snapshot detection of stable cuts.
  *
  * @module
  */
@@ -22,24 +22,27 @@ function cutOf(
   );
 }
 
-test("what all have seen is the least of each origin", () => {
+test("seenByAll returns the minimum version of each origin", () => {
   expect(seenByAll(seen({ a: { a: 3, b: 1, c: 1 }, b: { a: 2, b: 4 } }))).toEqual(
     new Map(Object.entries({ a: 2, b: 1 })),
   );
   expect(seenByAll(new Map())).toEqual(new Map());
 });
 
-test("a cut is found at once when all have seen what each has written", () => {
+test("confirms a cut immediately when all replicas have seen all writes", () => {
   expect(cutOf(new StableCuts(), { a: { a: 2, b: 1 }, b: { a: 2, b: 1 } })).toEqual({
     cut: { a: 2, b: 1 },
     covered: { a: 2, b: 1 },
   });
 });
 
-test("while all go on writing, it is what all had seen when the rest was written that all have seen", () => {
+test("confirms an earlier cut under continuous writes once its concurrent writes are seen", () => {
   const cuts = new StableCuts();
   expect(cutOf(cuts, { a: { a: 2 }, b: { a: 1, b: 1 } })).toBeUndefined();
-  expect(cutOf(cuts, { a: { a: 3 }, b: { a: 2, b: 2 } }), "a has not seen b's").toBeUndefined();
+  expect(
+    cutOf(cuts, { a: { a: 3 }, b: { a: 2, b: 2 } }),
+    "a has not seen b's write",
+  ).toBeUndefined();
   expect(cutOf(cuts, { a: { a: 4, b: 1 }, b: { a: 3, b: 3 } })).toEqual({
     cut: { a: 1 },
     covered: { a: 3, b: 1 },
@@ -50,14 +53,14 @@ test("while all go on writing, it is what all had seen when the rest was written
   });
 });
 
-test("of one who joins in between, what he had written is waited for, too", () => {
+test("waits for the writes of a node that joins between snapshots", () => {
   const cuts = new StableCuts();
   expect(cutOf(cuts, { a: { a: 2 }, b: { a: 1, b: 1 } })).toBeUndefined();
   const c = { a: 2, b: 1, c: 1 };
   expect(cutOf(cuts, { a: { a: 3, b: 1 }, b: { a: 2, b: 1 }, c })).toBeUndefined();
 });
 
-test("what a dead one had written and nobody has seen is not waited for", () => {
+test("does not wait for the unseen writes of a dead node", () => {
   const cuts = new StableCuts();
   expect(cutOf(cuts, { a: { a: 1 }, b: { a: 1 }, c: { a: 1, c: 5 } })).toBeUndefined();
   expect(cutOf(cuts, { a: { a: 2 }, b: { a: 1 } })).toBeUndefined();

@@ -1,6 +1,5 @@
 /**
- * When tombstones are removed, and which values count as deleted afterwards. How maps behave that use it
- * is in kv_map_collection_test.ts.
+ * Tests TombstoneCollector in isolation. See kv_map_collection_test.ts for its use in KvMap.
  *
  * @module
  */
@@ -26,19 +25,19 @@ function tombstone(key: string, clock: Counts, concurrent: Counts = {}): Tombsto
 
 const progress = (counts: Counts) => ({ cut: vector(counts), collected: vector(counts) });
 
-/** All have seen two writes of a, and one of b. */
+/** Every replica has seen two writes from a and one from b. */
 const ALL_SEEN = seenBy({ a: { a: 2, b: 1 }, b: { a: 2, b: 1 } });
 
-describe("a tombstone", () => {
+describe("TombstoneCollector.collect", () => {
   const x = tombstone("x", { a: 2 });
 
-  test("is removed at once when all replicas have seen all writes", () => {
+  test("removes a tombstone immediately when all replicas have seen all writes", () => {
     expect(new TombstoneCollector().collect([x], ALL_SEEN)).toEqual(["x"]);
   });
 
-  test("is removed only when all have seen what was written before all had seen the deletion", () => {
+  test("waits until all replicas have seen the writes concurrent with the deletion", () => {
     const collector = new TombstoneCollector();
-    // b has written twice, and a has not received it: one of the writes could be to x.
+    // a has not received b's two writes, and either could be to x.
     const first = seenBy({ a: { a: 2 }, b: { a: 2, b: 2 } });
     expect(collector.collect([x], first)).toEqual([]);
     expect(collector.collect([x], seenBy({ a: { a: 2, b: 1 }, b: { a: 2, b: 3 } }))).toEqual([]);
@@ -46,7 +45,7 @@ describe("a tombstone", () => {
     expect(collector.collect([x], seenBy({ a: { a: 2, b: 2 }, b: { a: 2, b: 9 } }))).toEqual(["x"]);
   });
 
-  test("stays while a concurrent write to its key is known that not all have seen", () => {
+  test("retains a tombstone while a known concurrent write to its key is not stable", () => {
     const collector = new TombstoneCollector();
     const y = tombstone("y", { a: 1 }, { c: 1 });
     expect(collector.collect([x, y], ALL_SEEN)).toEqual(["x"]);
@@ -54,19 +53,19 @@ describe("a tombstone", () => {
     expect(collector.collect([y], later)).toEqual(["y"]);
   });
 
-  test("survives some collections after a deleted value has reappeared", () => {
+  test("retains a tombstone for a grace period after the deleted value reappears", () => {
     const collector = new TombstoneCollector();
-    collector.keep("x");
+    collector.retain("x");
     for (let i = 0; i < RESURRECTED_COLLECTIONS; i++) {
       expect(collector.collect([x], ALL_SEEN)).toEqual([]);
     }
     expect(collector.collect([x], ALL_SEEN)).toEqual(["x"]);
-    collector.keep("x");
+    collector.retain("x");
     collector.release("x");
     expect(collector.collect([x], ALL_SEEN)).toEqual(["x"]);
   });
 
-  test("is obsolete, or left out for a peer, when its whole clock is within the cut", () => {
+  test("treats a tombstone as obsolete only if its entire clock is within the cut", () => {
     const collector = new TombstoneCollector();
     collector.collect([], ALL_SEEN);
     const clocks = [{ a: 2 }, { a: 1, b: 1 }, { a: 1, b: 2 }, { c: 1 }];
@@ -81,7 +80,7 @@ describe("a tombstone", () => {
   });
 });
 
-test("a value counts as deleted up to the last write that all replicas have seen", () => {
+test("isDeleted covers exactly the versions that all replicas have seen", () => {
   const collector = new TombstoneCollector();
   expect(collector.isDeleted("a", 1)).toBe(false);
   collector.collect([], ALL_SEEN);
@@ -94,8 +93,8 @@ test("a value counts as deleted up to the last write that all replicas have seen
   ]);
 });
 
-describe("what a peer has collected", () => {
-  test("is removed here, too, and its deleted values are recognized", () => {
+describe("TombstoneCollector.merge", () => {
+  test("removes the tombstones that a peer collected and adopts its progress", () => {
     const collector = new TombstoneCollector();
     const [x, y] = [tombstone("x", { a: 2 }), tombstone("y", { a: 3 })];
     expect(collector.merge(progress({ a: 2 }), [x, y])).toEqual(["x"]);
@@ -107,10 +106,10 @@ describe("what a peer has collected", () => {
     ]);
   });
 
-  test("is left to the next collection if it was within the cut here, unless that would never remove it", () => {
+  test("defers tombstones within the local cut to collect() unless a concurrent write blocks them", () => {
     const collector = new TombstoneCollector();
     collector.collect([], ALL_SEEN);
-    collector.keep("x");
+    collector.retain("x");
     const [x, y] = [tombstone("x", { a: 2 }), tombstone("y", { a: 1 }, { c: 1 })];
     expect(collector.merge(progress({ a: 2 }), [x, y])).toEqual(["y"]);
     expect(collector.collect([x], ALL_SEEN)).toEqual([]);

@@ -1,5 +1,5 @@
 /**
- * Vector clocks tell exactly which write knew of which.
+ * Tests that vector clocks capture the happened-before relation exactly.
  *
  * @module
  */
@@ -14,54 +14,63 @@ import {
   type VectorClock,
   writeClock,
 } from "../../../robots/crdt/vector_clock.ts";
-import { fromHex, must } from "../../support/crdt_histories.ts";
+import { InvalidValueError } from "../../../robots/errors.ts";
+import { fromHex, assertTrue } from "../../support/crdt_histories.ts";
 
-/** A write, and all writes that it knew of, itself included. */
+/** A write's clock and its causal history, including the write itself. */
 interface Write {
   readonly clock: VectorClock;
-  readonly knew: ReadonlySet<number>;
+  readonly history: ReadonlySet<number>;
 }
 
-type Step = { readonly at: number; readonly hears?: number | undefined };
+type Step = { readonly at: number; readonly syncPeer?: number | undefined };
 
-/** All writes of a history in which nodes write, and hear of all that another knows. */
+/** Runs a history of writes and syncs and returns the writes. */
 function writesOf(steps: readonly Step[]): Write[] {
   const nodes = ["a", "b", "c"].map((name) => ({
     name,
     clock: new Map() as VectorClock,
-    knows: new Set<number>(),
+    seen: new Set<number>(),
   }));
   const writes: Write[] = [];
-  for (const { at, hears } of steps) {
+  for (const { at, syncPeer } of steps) {
     const node = nodes[at]!;
-    if (hears === undefined) {
+    if (syncPeer === undefined) {
       node.clock = tick(node.clock, node.name);
-      node.knows.add(writes.length);
-      writes.push({ clock: node.clock, knew: new Set(node.knows) });
+      node.seen.add(writes.length);
+      writes.push({ clock: node.clock, history: new Set(node.seen) });
     } else {
-      node.clock = mergeClocks(node.clock, nodes[hears]!.clock);
-      node.knows = new Set([...node.knows, ...nodes[hears]!.knows]);
+      node.clock = mergeClocks(node.clock, nodes[syncPeer]!.clock);
+      node.seen = new Set([...node.seen, ...nodes[syncPeer]!.seen]);
     }
   }
   return writes;
 }
 
-function mustTellCausality(writes: readonly Write[]): void {
+function assertCausality(writes: readonly Write[]): void {
   for (const [i, a] of writes.entries()) {
     for (const [j, b] of writes.entries()) {
       const order = compareClocks(a.clock, b.clock);
-      const truth =
-        i === j ? "equal" : b.knew.has(i) ? "before" : a.knew.has(j) ? "after" : "concurrent";
-      must(order === truth, `write ${i} is ${order} write ${j} and not ${truth}`);
+      const expected =
+        i === j ? "equal" : b.history.has(i) ? "before" : a.history.has(j) ? "after" : "concurrent";
+      assertTrue(
+        order === expected,
+        `write ${i} versus write ${j}: expected ${expected}, got ${order}`,
+      );
     }
   }
 }
 
-test("clocks compare as their writes knew of each other, in all histories of 6 steps of two nodes", () => {
-  const choices: readonly Step[] = [{ at: 0 }, { at: 1 }, { at: 0, hears: 1 }, { at: 1, hears: 0 }];
+test("matches causal order in every 6-step history of two nodes", () => {
+  const choices: readonly Step[] = [
+    { at: 0 },
+    { at: 1 },
+    { at: 0, syncPeer: 1 },
+    { at: 1, syncPeer: 0 },
+  ];
   let tried = 0;
   for (let number = 0; number < 4 ** 6; number++) {
-    mustTellCausality(
+    assertCausality(
       writesOf(Array.from({ length: 6 }, (_, at) => choices[(number >> (2 * at)) & 3]!)),
     );
     tried += 1;
@@ -69,16 +78,16 @@ test("clocks compare as their writes knew of each other, in all histories of 6 s
   expect(tried).toBe(4_096);
 });
 
-test("clocks compare as their writes knew of each other, in any history of three nodes", () => {
-  const step = fc.record({ at: fc.nat(2), hears: fc.option(fc.nat(2), { nil: undefined }) });
+test("matches causal order in random histories of three nodes", () => {
+  const step = fc.record({ at: fc.nat(2), syncPeer: fc.option(fc.nat(2), { nil: undefined }) });
   fc.assert(
     fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
-      expect(() => mustTellCausality(writesOf(steps))).not.toThrow();
+      expect(() => assertCausality(writesOf(steps))).not.toThrow();
     }),
   );
 });
 
-test("a tick counts one more write of the node, and leaves the clock that it had as it was", () => {
+test("tick increments the node's count without modifying its input", () => {
   const clock: VectorClock = new Map([["a", 1]]);
   expect(tick(clock, "a")).toEqual(new Map([["a", 2]]));
   expect(tick(clock, "b")).toEqual(
@@ -96,17 +105,15 @@ test("a tick counts one more write of the node, and leaves the clock that it had
   expect(clock).toEqual(new Map([["a", 1]]));
 });
 
-test("a clock that is full cannot tick", () => {
+test("tick throws when the count would overflow", () => {
   const full: VectorClock = new Map([["a", Number.MAX_SAFE_INTEGER]]);
   expect(() => tick(full, "a")).toThrow(
-    new RangeError(
-      'cannot tick a vector clock because a count must be at most 2^53 - 1: got one more of "a"',
-    ),
+    new InvalidValueError('cannot tick vector clock: the count of "a" would exceed 2^53 - 1'),
   );
   expect(compareClocks(full, tick(full, "b"))).toBe("before");
 });
 
-test("is written in these bytes, now and for ever, and comes back", () => {
+test("matches the golden encoding and round-trips", () => {
   const clock = tick(tick(tick(new Map(), "b"), "a"), "a");
   const writer = new ByteWriter();
   writeClock(writer, clock);

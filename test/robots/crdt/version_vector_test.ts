@@ -1,5 +1,6 @@
 /**
- * Version vectors are a lattice, proved for all small ones and tried for others.
+ * Tests the lattice laws of version vectors, exhaustively for small vectors and randomly for larger
+ * ones.
  *
  * @module
  */
@@ -16,7 +17,7 @@ import {
   versionOf,
   writeVersions,
 } from "../../../robots/crdt/version_vector.ts";
-import { fromHex, hex, must } from "../../support/crdt_histories.ts";
+import { fromHex, hex, assertTrue } from "../../support/crdt_histories.ts";
 
 const ORIGINS = ["a", "b", "é"] as const;
 
@@ -28,7 +29,7 @@ function vectorOf(...versions: readonly number[]): VersionVector {
   );
 }
 
-function encoded(vector: VersionVector): Uint8Array {
+function encode(vector: VersionVector): Uint8Array {
   const writer = new ByteWriter();
   writeVersions(writer, vector);
   return writer.finish();
@@ -45,20 +46,23 @@ const small = [0, 1, 2].flatMap((a) =>
   [0, 1, 2].flatMap((b) => [0, 1, 2].map((c) => vectorOf(a, b, c))),
 );
 
-/** A vector as merging makes it: lives that have ended are not named. */
-function merged(versions: Iterable<readonly [origin: string, version: number]>): VersionVector {
+/** Builds a vector by merging, which prunes ended generations. */
+function mergeAll(versions: Iterable<readonly [origin: string, version: number]>): VersionVector {
   return [...versions].reduce<VersionVector>(
     (vector, [origin, version]) => mergeVersions(vector, new Map([[origin, version]])),
     new Map(),
   );
 }
 
-/** All vectors of two lives of a node, versions up to 2, and how many of its lives have ended: up to 3. */
+/**
+ * All vectors over two generations of one node, with versions up to 2 and up to 3 ended
+ * generations.
+ */
 const generations = [0, 1, 2].flatMap((first) =>
   [0, 1, 2].flatMap((second) =>
     [0, 1, 2, 3].map((ended) => {
       const versions = Object.entries({ "a.1": first, "a.2": second, "a.": ended });
-      return merged(versions.filter(([, version]) => version > 0));
+      return mergeAll(versions.filter(([, version]) => version > 0));
     }),
   ),
 );
@@ -74,7 +78,7 @@ const vectors = fc
     },
   )
   .map((list): VersionVector =>
-    merged(list.filter(([, version]) => Number.isSafeInteger(version))),
+    mergeAll(list.filter(([, version]) => Number.isSafeInteger(version))),
   );
 
 function same(a: VersionVector, b: VersionVector): boolean {
@@ -83,31 +87,37 @@ function same(a: VersionVector, b: VersionVector): boolean {
   return true;
 }
 
-/** Every law that three vectors can break. */
-function mustKeepTheLaws(a: VersionVector, b: VersionVector, c: VersionVector): void {
+/** Asserts the lattice laws for three vectors. */
+function assertLatticeLaws(a: VersionVector, b: VersionVector, c: VersionVector): void {
   const merge = mergeVersions;
   const meet = meetVersions;
-  must(same(merge(a, b), merge(b, a)), "merge is not commutative");
-  must(same(meet(a, b), meet(b, a)), "meet is not commutative");
-  must(same(merge(a, merge(b, c)), merge(merge(a, b), c)), "merge is not associative");
-  must(same(meet(a, meet(b, c)), meet(meet(a, b), c)), "meet is not associative");
-  must(same(merge(a, a), a) && same(meet(a, a), a), "not idempotent");
-  must(same(merge(a, meet(a, b)), a) && same(meet(a, merge(a, b)), a), "they do not absorb");
-  must(same(meet(a, merge(b, c)), merge(meet(a, b), meet(a, c))), "not distributive");
+  assertTrue(same(merge(a, b), merge(b, a)), "merge is not commutative");
+  assertTrue(same(meet(a, b), meet(b, a)), "meet is not commutative");
+  assertTrue(same(merge(a, merge(b, c)), merge(merge(a, b), c)), "merge is not associative");
+  assertTrue(same(meet(a, meet(b, c)), meet(meet(a, b), c)), "meet is not associative");
+  assertTrue(same(merge(a, a), a) && same(meet(a, a), a), "merge or meet is not idempotent");
+  assertTrue(
+    same(merge(a, meet(a, b)), a) && same(meet(a, merge(a, b)), a),
+    "the absorption law does not hold",
+  );
+  assertTrue(
+    same(meet(a, merge(b, c)), merge(meet(a, b), meet(a, c))),
+    "meet does not distribute over merge",
+  );
   const ahead = !same(merge(a, b), b);
   const behind = !same(merge(a, b), a);
-  must(exceedsVersions(a, b) === ahead, "exceeds and merge disagree");
+  assertTrue(exceedsVersions(a, b) === ahead, "exceeds and merge disagree");
   const order = ahead ? (behind ? "concurrent" : "after") : behind ? "before" : "equal";
-  must(compareVersions(a, b) === order, `not ${order}`);
+  assertTrue(compareVersions(a, b) === order, `expected order ${order}`);
 }
 
 describe("merge, meet and compare", () => {
-  test("keep the laws of a distributive lattice, for all vectors of three origins and versions up to 2", () => {
+  test("satisfy the distributive lattice laws for all vectors with three origins and versions up to 2", () => {
     let tried = 0;
     for (const a of small) {
       for (const b of small) {
         for (const c of small) {
-          mustKeepTheLaws(a, b, c);
+          assertLatticeLaws(a, b, c);
           tried += 1;
         }
       }
@@ -115,51 +125,51 @@ describe("merge, meet and compare", () => {
     expect(tried).toBe(27 ** 3);
   });
 
-  test("keep them where lives have ended", () => {
+  test("satisfy the lattice laws with ended generations", () => {
     for (const a of generations)
-      for (const b of generations) for (const c of generations) mustKeepTheLaws(a, b, c);
+      for (const b of generations) for (const c of generations) assertLatticeLaws(a, b, c);
     const seen = new Map(Object.entries({ "a.1": 7, "a.2": 9 }));
     expect(compareVersions(seen, new Map([["a.", 1]]))).toBe("concurrent");
-    // It has seen no more, but knows that there will be no more.
+    // Marking a generation as ended dominates any specific version of it.
     expect(compareVersions(seen, new Map([["a.", 2]]))).toBe("before");
   });
 
-  test("keep them for vectors of any names and versions", () => {
+  test("satisfy the lattice laws for random vectors", () => {
     fc.assert(
       fc.property(vectors, vectors, vectors, (a, b, c) => {
-        expect(() => mustKeepTheLaws(a, b, c)).not.toThrow();
+        expect(() => assertLatticeLaws(a, b, c)).not.toThrow();
       }),
     );
   });
 
-  test("take the greater and the lesser version of each origin", () => {
+  test("compute the pointwise maximum and minimum without modifying their inputs", () => {
     fc.assert(
       fc.property(vectors, vectors, (a, b) => {
-        const before = [hex(encoded(a)), hex(encoded(b))];
+        const before = [hex(encode(a)), hex(encode(b))];
         for (const origin of [...a.keys(), ...b.keys(), "another", "a.1", "b.zzz"]) {
           const pair = [versionOf(a, origin), versionOf(b, origin)];
           expect(versionOf(mergeVersions(a, b), origin)).toBe(Math.max(...pair));
           expect(versionOf(meetVersions(a, b), origin)).toBe(Math.min(...pair));
         }
-        expect([hex(encoded(a)), hex(encoded(b))]).toEqual(before);
+        expect([hex(encode(a)), hex(encode(b))]).toEqual(before);
       }),
     );
   });
 
-  test("take a 0 for an origin that is not there", () => {
+  test("treat an absent origin as version 0", () => {
     const zero = new Map([["a", 0]]);
     expect(compareVersions(zero, new Map())).toBe("equal");
     expect(exceedsVersions(zero, new Map())).toBe(false);
     expect(meetVersions(zero, vectorOf(1))).toEqual(new Map());
-    expect(hex(encoded(zero))).toBe("00");
+    expect(hex(encode(zero))).toBe("00");
   });
 });
 
-describe("an encoded vector", () => {
-  test("is in these bytes, now and for ever", () => {
+describe("version vector encoding", () => {
+  test("matches the golden encoding", () => {
     // Three origins: "a" 300, "b" 1, "é" 2.
     expect(
-      encoded(
+      encode(
         new Map([
           ["é", 2],
           ["b", 1],
@@ -167,37 +177,37 @@ describe("an encoded vector", () => {
         ]),
       ),
     ).toEqual(fromHex("03 0161 ac02 0162 01 02c3a9 02"));
-    expect(hex(encoded(new Map()))).toBe("00");
+    expect(hex(encode(new Map()))).toBe("00");
   });
 
-  test("comes back", () => {
+  test("round-trips any vector", () => {
     fc.assert(
       fc.property(vectors, (vector) => {
-        expect(read(encoded(vector))).toEqual(vector);
+        expect(read(encode(vector))).toEqual(vector);
       }),
     );
   });
 
   test.each([
-    ["origins in another order", "02 016201 016101"],
-    ["an origin twice", "02 016101 016102"],
+    ["unsorted origins", "02 016201 016101"],
+    ["a duplicate origin", "02 016101 016102"],
     ["a version of 0", "01 016100"],
-    ["more origins than follow", "02 016101"],
-    ["fewer origins than follow", "01 016101 016201"],
-  ])("with %s is refused", (_name, bytes) => {
+    ["fewer origins than declared", "02 016101"],
+    ["more origins than declared", "01 016101 016201"],
+  ])("rejects a vector with %s", (_name, bytes) => {
     expect(read(fromHex(bytes))).toBeUndefined();
   });
 
-  test("with any byte changed or cut off is another one in its one encoding, or none", () => {
+  test("rejects truncated input and accepts corrupted input only if it is canonical", () => {
     for (const vector of small) {
-      const bytes = encoded(vector);
+      const bytes = encode(vector);
       for (let at = 0; at < bytes.length; at++) {
         expect(read(bytes.subarray(0, at))).toBeUndefined();
         for (let change = 1; change < 256; change++) {
           const changed = bytes.slice();
           changed[at]! ^= change;
           const other = read(changed);
-          must(other === undefined || hex(encoded(other)) === hex(changed), hex(changed));
+          assertTrue(other === undefined || hex(encode(other)) === hex(changed), hex(changed));
         }
       }
     }

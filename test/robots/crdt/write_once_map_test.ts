@@ -1,6 +1,5 @@
 /**
- * The write-once map: a join that is monotone, idempotent and order-free where values agree, and
- * says so where they do not.
+ * Tests that WriteOnceMap is monotonic, idempotent and commutative, and that it reports conflicts.
  *
  * @module
  */
@@ -15,7 +14,7 @@ const puts = fc.array(
   fc.record({ index: fc.nat(SIZE - 1), value: fc.uint8Array({ maxLength: 3 }) }),
 );
 
-/** The one entry that everybody gives for an index. */
+/** Returns a deterministic entry for `index`, so that maps never conflict. */
 function entryOf(index: number): IndexedValue {
   return { index, value: Uint8Array.of(index, index * 7) };
 }
@@ -30,7 +29,7 @@ function mapOf(indexes: readonly number[]): WriteOnceMap {
   return map;
 }
 
-test("keeps the first entry of each index, whatever is put later", () => {
+test("keeps the first value written to each index", () => {
   fc.assert(
     fc.property(puts, (list) => {
       const model = new Map<number, IndexedValue>();
@@ -51,7 +50,7 @@ test("keeps the first entry of each index, whatever is put later", () => {
   );
 });
 
-test("values that agree give the same map in any order and any number of times", () => {
+test("builds the same map regardless of order and duplication", () => {
   const indexes = fc.array(fc.nat(SIZE - 1), { maxLength: 30 });
   const twoOrders = indexes.chain((list) =>
     fc.tuple(
@@ -66,7 +65,7 @@ test("values that agree give the same map in any order and any number of times",
   );
 });
 
-test("only grows", () => {
+test("never removes or changes an entry", () => {
   fc.assert(
     fc.property(puts, (list) => {
       const map = new WriteOnceMap(SIZE);
@@ -79,32 +78,32 @@ test("only grows", () => {
   );
 });
 
-test("an empty value is a value", () => {
+test("distinguishes an empty value from an absent one", () => {
   const map = new WriteOnceMap(SIZE);
   const put = (...bytes: number[]) => map.put({ index: 3, value: Uint8Array.from(bytes) });
   expect([put(), put(), put(0)]).toEqual(["added", "same", "conflict"]);
   expect(map.get(3)!.value).toHaveLength(0);
 });
 
-describe("entries", () => {
-  test("that own their bytes are kept as they are, and go from map to map without a copy", () => {
+describe("WriteOnceMap.put", () => {
+  test("does not copy a value that owns its buffer", () => {
     const entries = [
       entryOf(7),
       { index: 3, value: new Uint8Array() },
       { index: 5, value: Buffer.from(Uint8Array.of(1, 2).buffer) },
     ];
     const maps = [new WriteOnceMap(SIZE), new WriteOnceMap(SIZE), new WriteOnceMap(SIZE)];
-    let hand: Iterable<IndexedValue> = entries;
+    let source: Iterable<IndexedValue> = entries;
     for (const map of maps) {
-      for (const entry of hand) map.put(entry);
-      hand = map.entries();
+      for (const entry of source) map.put(entry);
+      source = map.entries();
     }
     for (const map of maps) {
       for (const entry of entries) expect(map.get(entry.index)).toBe(entry);
     }
   });
 
-  test("that come second are not kept, neither equal ones nor others", () => {
+  test("retains the first entry after a duplicate or conflicting put", () => {
     const map = new WriteOnceMap(SIZE);
     const first = entryOf(7);
     map.put(first);
@@ -115,30 +114,30 @@ describe("entries", () => {
   });
 
   test.each<[string, Uint8Array]>([
-    ["the first bytes of a message", message().subarray(0, 2)],
-    ["bytes amid a message", message().subarray(2, 4)],
-    ["the last bytes of a message", message().subarray(4)],
-    ["all but one byte of a message", message().subarray(1)],
-    ["no bytes of a message", message().subarray(3, 3)],
-    ["a Buffer in Node's pool", Buffer.from([1, 2])],
-    ["a Buffer's slice(), which is a view", Buffer.from(message().buffer).slice(1, 3)],
-  ])("whose value is %s are copied, so that the rest can go", (_name, value) => {
+    ["a view of the start of a message", message().subarray(0, 2)],
+    ["a view of the middle of a message", message().subarray(2, 4)],
+    ["a view of the end of a message", message().subarray(4)],
+    ["a view of all but one byte of a message", message().subarray(1)],
+    ["an empty view of a message", message().subarray(3, 3)],
+    ["a pooled Buffer", Buffer.from([1, 2])],
+    ["a Buffer slice", Buffer.from(message().buffer).slice(1, 3)],
+  ])("copies %s so that the backing buffer can be freed", (_name, value) => {
     const bytes = [...value];
     const entry = { index: 1, value };
     const map = new WriteOnceMap(SIZE);
     expect(map.put(entry)).toBe("added");
     value.fill(9);
     expect([...map.get(1)!.value]).toEqual(bytes);
-    expect(map.get(1)!.value.buffer.byteLength, "memory it keeps alive").toBe(bytes.length);
-    expect(entry.value, "what was given stays as it was").toBe(value);
+    expect(map.get(1)!.value.buffer.byteLength, "retained bytes").toBe(bytes.length);
+    expect(entry.value, "the input is not modified").toBe(value);
     const next = new WriteOnceMap(SIZE);
     next.put(map.get(1)!);
-    expect(next.get(1), "one copy is enough for all maps").toBe(map.get(1));
+    expect(next.get(1), "the copy is shared between maps").toBe(map.get(1));
   });
 });
 
-describe("maps with values in common", () => {
-  /** Few indexes and values, so that maps often agree and often do not. */
+describe("WriteOnceMap with a shared value pool", () => {
+  /** Few indexes and values, so that both matches and conflicts are common. */
   const anyPuts = fc.array(
     fc.record({
       to: fc.nat(2),
@@ -148,7 +147,7 @@ describe("maps with values in common", () => {
     { maxLength: 40 },
   );
 
-  test("answer as if each had its own", () => {
+  test("behaves like a map with a private pool", () => {
     fc.assert(
       fc.property(anyPuts, (list) => {
         const common: (IndexedValue | undefined)[] = [];
@@ -166,7 +165,7 @@ describe("maps with values in common", () => {
     );
   });
 
-  test("keep equal values once, and others each its own", () => {
+  test("stores equal values once and differing values per map", () => {
     const common: (IndexedValue | undefined)[] = [];
     const [a, b, c] = Array.from({ length: 3 }, () => new WriteOnceMap(SIZE, common)) as [
       WriteOnceMap,
@@ -180,20 +179,20 @@ describe("maps with values in common", () => {
     c.put(other);
     other.value.fill(9);
     expect([...c.get(7)!.value]).toEqual([1, 2]);
-    expect(c.get(7)!.value.buffer.byteLength, "memory it keeps alive").toBe(2);
+    expect(c.get(7)!.value.buffer.byteLength, "retained bytes").toBe(2);
     expect(b.get(7)).toEqual(entryOf(7));
     expect(common.filter((entry) => entry !== undefined)).toEqual([entryOf(7)]);
   });
 });
 
-test.each([SIZE, -1, 1.5, Number.NaN])("refuses the index %d and stays as it was", (index) => {
+test.each([SIZE, -1, 1.5, Number.NaN])("rejects index %d without changing the map", (index) => {
   const map = new WriteOnceMap(SIZE);
   expect(() => map.put({ index, value: Uint8Array.of(1) })).toThrow(RangeError);
   expect(map.get(index)).toBeUndefined();
   expect([...map.entries()]).toEqual([]);
 });
 
-test("has nothing where nothing was put, inside and outside of its size", () => {
+test("returns undefined for empty and out-of-range indexes", () => {
   const map = mapOf([0, SIZE - 1]);
   for (const index of [-1, 1, SIZE - 2, SIZE, 2 ** 32]) expect(map.get(index)).toBeUndefined();
 });

@@ -1,12 +1,17 @@
-/**
- * Goal: people read numbers, lists and values in one form everywhere, and no value makes a line too long.
- */
+/** Tests human-readable formatting of numbers, lists and values. */
 import { expect, test } from "vitest";
-import { counted, grouped, listed, percent, quote, times } from "../../../robots/engine/format.ts";
+import {
+  pluralize,
+  formatThousands,
+  formatList,
+  percent,
+  quote,
+  times,
+} from "../../../robots/engine/format.ts";
 
-test("numbers are grouped, and nouns follow them", () => {
-  expect([0, 999, 1234567].map(grouped)).toEqual(["0", "999", "1,234,567"]);
-  expect([0, 1, 2000].map((count) => counted(count, "word"))).toEqual([
+test("formats thousands separators, plurals, repetitions and percentages", () => {
+  expect([0, 999, 1234567].map(formatThousands)).toEqual(["0", "999", "1,234,567"]);
+  expect([0, 1, 2000].map((count) => pluralize(count, "word"))).toEqual([
     "0 words",
     "1 word",
     "2,000 words",
@@ -15,13 +20,13 @@ test("numbers are grouped, and nouns follow them", () => {
   expect([0, 0.07, 0.99949, 1].map(percent)).toEqual(["0 %", "7 %", "99.95 %", "100 %"]);
 });
 
-test("of many names only the first are listed", () => {
-  expect(listed(["a"])).toBe("a");
-  expect(listed([1, 2, 3], 3)).toBe("1, 2, 3");
-  expect(listed([1, 2, 3, 4, 5], 3)).toBe("1, 2, 3 and 2 more");
+test("truncates a long list and counts the omitted names", () => {
+  expect(formatList(["a"])).toBe("a");
+  expect(formatList([1, 2, 3], 3)).toBe("1, 2, 3");
+  expect(formatList([1, 2, 3, 4, 5], 3)).toBe("1, 2, 3 and 2 more");
 });
 
-test("values are quoted as JSON, and long ones are cut", () => {
+test("quotes values as JSON and truncates long output", () => {
   const values = [{ a: [1n] }, "x", undefined, Number.NaN, () => 1];
   expect(values.map((value) => quote(value))).toEqual([
     '{"a":[1]}',

@@ -1,5 +1,5 @@
 /**
- * Names of robots and messages.
+ * Tests robot ID validation and message ID formatting.
  *
  * @module
  */
@@ -9,22 +9,25 @@ import { isRobotId, messageId, robotId } from "../../../robots/engine/ids.ts";
 
 const SIXTY_FOUR = "x".repeat(64);
 
-test.each(["r1", "R_2.local", "web-1", "0", "_", ".", SIXTY_FOUR])("%s names a robot", (name) => {
-  expect(isRobotId(name)).toBe(true);
-  expect(robotId(name)).toBe(name);
-});
+test.each(["r1", "R_2.local", "web-1", "0", "_", ".", SIXTY_FOUR])(
+  "accepts the robot ID %s",
+  (name) => {
+    expect(isRobotId(name)).toBe(true);
+    expect(robotId(name)).toBe(name);
+  },
+);
 
 test.each(["", "-1", "r 1", "r1\n", "é", "r{1}", "r:1", `${SIXTY_FOUR}x`])(
-  "%j names no robot",
+  "rejects the robot ID %j",
   (name) => {
     expect(isRobotId(name)).toBe(false);
     expect(() => robotId(name)).toThrow(
-      `cannot name a robot because its name must be 1 to 64 letters, digits, "_", "." or "-": got ${JSON.stringify(name)}`,
+      `robot name must be 1 to 64 letters, digits, "_", "." or "-", got ${JSON.stringify(name)}`,
     );
   },
 );
 
-test("message ids are read back in one way only", () => {
+test("message IDs can be parsed unambiguously", () => {
   const anyName = fc.stringMatching(/^[A-Za-z0-9_.][A-Za-z0-9_.-]{0,7}$/);
   fc.assert(
     fc.property(anyName, fc.nat(), fc.nat(), (name, generation, seq) => {

@@ -1,13 +1,13 @@
 /**
- * Goal: numbers are after `parseJson` and `stringifyJson` what they were, to the last digit, and everything
- * else is as `JSON` has it.
+ * Tests that `parseJson` and `stringifyJson` preserve large integers and otherwise match native
+ * `JSON`.
  */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 import { parseJson, stringifyJson, successor } from "../../../robots/engine/json.ts";
 
-/** Whole numbers of any length as texts: those around 2^53, and around powers of ten, too. */
+/** Generates integer literals of any length, biased toward 2^53 and powers of ten. */
 const digits = fc
   .oneof(
     fc.bigInt(),
@@ -18,7 +18,7 @@ const digits = fc
   )
   .map(String);
 
-/** Any JSON whose numbers are written in any way, as a text. */
+/** Generates JSON text with numbers in every notation. */
 const texts = fc.letrec<{ value: string }>((tie) => ({
   value: fc.oneof(
     { depthSize: "small", withCrossShrink: true },
@@ -41,8 +41,8 @@ const plain = fc.object({
   values: [fc.integer(), fc.double({ min: -1, max: 1 }), fc.string(), fc.boolean()],
 });
 
-describe("whole numbers", () => {
-  it("keep every digit", () => {
+describe("JSON integers", () => {
+  it("round-trips every digit", () => {
     fc.assert(
       fc.property(digits, (text) => {
         expect(stringifyJson(parseJson(text))).toBe(text);
@@ -51,7 +51,7 @@ describe("whole numbers", () => {
     );
   });
 
-  it("are the same by === just when they are equal", () => {
+  it("parses integers to values that === compares correctly", () => {
     fc.assert(
       fc.property(digits, digits, (a, b) => {
         expect(parseJson(a) === parseJson(b)).toBe(a === b);
@@ -60,7 +60,7 @@ describe("whole numbers", () => {
     );
   });
 
-  it("have one after them", () => {
+  it("successor() increments exactly across the safe integer boundary", () => {
     fc.assert(
       fc.property(digits, (text) => {
         const next = successor(parseJson(text) as number | bigint);
@@ -70,7 +70,7 @@ describe("whole numbers", () => {
     );
   });
 
-  it("are a bigint only where a number would not do", () => {
+  it("uses bigint only outside the safe integer range", () => {
     expect(parseJson("[9007199254740991, 9007199254740992, -9007199254740993]")).toEqual([
       9007199254740991,
       9007199254740992n,
@@ -80,23 +80,24 @@ describe("whole numbers", () => {
   });
 });
 
-describe("numbers with a point or an exponent", () => {
-  it("are doubles, and 1.0 is 1", () => {
+describe("JSON numbers with a fraction or exponent", () => {
+  it("parses fractions and exponents as doubles", () => {
     expect(parseJson("[1.0, 1e2, 1e20, 0.30000000000000004, 12345678901234567890.5]")).toEqual([
       1, 100, 1e20, 0.30000000000000004, 12345678901234567000,
     ]);
   });
 
-  it("keep their exponent where they would look like a whole number with all its digits", () => {
-    // What Python makes of time.time() * 1e9, which is not equal to the whole number of these digits.
+  it("serializes a large double with an exponent so that it stays a double", () => {
+    // Python's output for time.time() * 1e9. The double differs from the integer with the same
+    // digits.
     const text = '{"ts":1.7659846531234568e+18}';
     expect(stringifyJson(parseJson(text))).toBe(text);
     expect(parseJson("1765984653123456800")).toBe(1765984653123456800n);
   });
 });
 
-describe("everything else", () => {
-  it("reads the same again", () => {
+describe("compatibility with native JSON", () => {
+  it("round-trips any parsed value", () => {
     fc.assert(
       fc.property(texts, (text) => {
         const value = parseJson(text);
@@ -106,7 +107,7 @@ describe("everything else", () => {
     );
   });
 
-  it("is written as JSON does", () => {
+  it("serializes ordinary values like JSON.stringify", () => {
     fc.assert(
       fc.property(plain, fc.nat(3), (value, indent) => {
         expect(stringifyJson(value, indent)).toBe(JSON.stringify(value, undefined, indent));
@@ -114,7 +115,7 @@ describe("everything else", () => {
     );
   });
 
-  it("is no JSON where JSON says so, in the same words", () => {
+  it("throws the same errors as JSON.parse", () => {
     fc.assert(
       fc.property(fc.string(), (text) => {
         expect(outcomeOf(() => parseJson(text))).toEqual(outcomeOf(() => JSON.parse(text)));
@@ -122,17 +123,17 @@ describe("everything else", () => {
     );
   });
 
-  it("leaves digits in texts and names alone", () => {
+  it("does not convert digits inside strings and keys", () => {
     const text = '{"12345678901234567890":"12345678901234567890","a":1}';
     expect(parseJson(text)).toEqual({ "12345678901234567890": "12345678901234567890", a: 1 });
     expect(stringifyJson(parseJson(text))).toBe(text);
   });
 
-  it("is undefined for undefined, and throws for what goes in a circle", () => {
+  it("returns undefined for undefined and throws on circular references", () => {
     expect(stringifyJson(undefined)).toBe(undefined);
-    const circle: { self?: unknown; id: bigint } = { id: 2n ** 64n };
-    circle.self = circle;
-    expect(() => stringifyJson(circle)).toThrow(/circular/);
+    const cyclic: { self?: unknown; id: bigint } = { id: 2n ** 64n };
+    cyclic.self = cyclic;
+    expect(() => stringifyJson(cyclic)).toThrow(/circular/);
   });
 });
 

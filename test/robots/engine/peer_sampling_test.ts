@@ -1,5 +1,5 @@
 /**
- * Choosing whom to gossip with.
+ * Tests random peer selection.
  *
  * @module
  */
@@ -8,7 +8,7 @@ import { expect, test } from "vitest";
 import { samplePeers } from "../../../robots/engine/peer_sampling.ts";
 import { seededRandom } from "../../../robots/engine/random.ts";
 
-test("draws different positions, as many as asked for and there are", () => {
+test("samples min(count, fanout) distinct positions", () => {
   fc.assert(
     fc.property(fc.nat(5), fc.nat(8), fc.string(), (count, fanout, seed) => {
       const drawn = samplePeers(count, fanout, seededRandom(seed));
@@ -19,7 +19,7 @@ test("draws different positions, as many as asked for and there are", () => {
   );
 });
 
-test.each([1, 2, 3, 4])("draws each set of %d of five positions equally often", (fanout) => {
+test.each([1, 2, 3, 4])("samples every %d-element subset of five positions uniformly", (fanout) => {
   const random = seededRandom("sets");
   const times = new Map<string, number>();
   const draws = 20_000;
@@ -38,13 +38,13 @@ test.each([1, 2, 3, 4])("draws each set of %d of five positions equally often", 
   }
 });
 
-test("draws the same for ever, in the same order: replay files depend on it", () => {
+test("matches the golden samples that replay files depend on", () => {
   const random = seededRandom("7");
   const drawn = [1, 2, 3, 4].map((fanout) => samplePeers(10, fanout, random));
   expect(drawn).toEqual([[8], [5, 2], [5, 0, 9], [3, 0, 8, 5]]);
 });
 
-test("costs one random number a position drawn, however many there are", () => {
+test("consumes one random number per sampled peer regardless of cluster size", () => {
   let drawn = 0;
   const counting = () => {
     drawn += 1;

@@ -1,5 +1,5 @@
 /**
- * Seeded randomness: repeatable, and fair enough to trust what is built on it.
+ * Tests that seeded randomness is reproducible and uniform.
  *
  * @module
  */
@@ -23,7 +23,7 @@ test("the same seed gives the same numbers, in [0, 1)", () => {
   );
 });
 
-test("gives the same numbers for ever: replay files depend on it", () => {
+test("matches the golden values that replay files depend on", () => {
   const random = seededRandom("7:r1");
   expect([random(), random(), random()]).toMatchInlineSnapshot(`
     [
@@ -34,18 +34,18 @@ test("gives the same numbers for ever: replay files depend on it", () => {
   `);
 });
 
-test("seeds that differ in one character have nothing in common", () => {
+test("similar seeds produce uncorrelated outputs", () => {
   const firsts = Array.from({ length: 1000 }, (_, i) => seededRandom(`seed:${i}`)());
   expect(new Set(firsts).size).toBe(1000);
   const mean = firsts.reduce((sum, number) => sum + number, 0) / 1000;
-  // Five standard deviations of a mean of 1,000.
+  // Five standard deviations for the mean of 1,000 samples.
   expect(Math.abs(mean - 0.5)).toBeLessThan(0.046);
   const rising = firsts.filter((number, i) => i > 0 && number > firsts[i - 1]!).length;
-  // Half of 999 steps rise, with variance (n + 1) / 12.
+  // Half of the 999 steps are expected to increase, with variance (n + 1) / 12.
   expect(Math.abs(rising - 499.5)).toBeLessThan(5 * Math.sqrt(1001 / 12));
 });
 
-test("fills sixteen bins evenly, by its high and by its low bits", () => {
+test("distributes high and low bits uniformly over 16 bins", () => {
   const random = seededRandom("bins");
   const [high, low] = [Array.from(BINS, () => 0), Array.from(BINS, () => 0)];
   const draws = 64_000;
@@ -59,19 +59,19 @@ test("fills sixteen bins evenly, by its high and by its low bits", () => {
       (sum, count) => sum + (count - draws / BINS.length) ** 2 / (draws / BINS.length),
       0,
     );
-  // 15 degrees of freedom: above 44.3 once in 10,000.
+  // 44.3 is the critical value for 15 degrees of freedom at p = 0.0001.
   expect(chiSquare(high)).toBeLessThan(44.3);
   expect(chiSquare(low)).toBeLessThan(44.3);
 });
 
-test("randomBelow() reaches every whole number below its bound and no other", () => {
+test("randomBelow() returns exactly the integers in [0, bound)", () => {
   const random = seededRandom("below");
   const seen = new Set(Array.from({ length: 500 }, () => randomBelow(random, 7)));
   expect([...seen].sort((a, b) => a - b)).toEqual([0, 1, 2, 3, 4, 5, 6]);
   expect(randomBelow(() => 1 - 2 ** -53, 7)).toBe(6);
 });
 
-test("shuffle() keeps every item and returns the array it was given", () => {
+test("shuffle() permutes the array in place", () => {
   fc.assert(
     fc.property(fc.array(fc.nat(9)), fc.string(), (items, seed) => {
       const before = [...items].sort((a, b) => a - b);
@@ -81,7 +81,7 @@ test("shuffle() keeps every item and returns the array it was given", () => {
   );
 });
 
-test("shuffle() gives each order equally often", () => {
+test("shuffle() produces each permutation with equal probability", () => {
   const random = seededRandom("orders");
   const times = new Map<string, number>();
   for (let i = 0; i < 6000; i++) {

@@ -1,5 +1,5 @@
 /**
- * Whom a robot writes to and whom it answers: everybody in its roster but itself.
+ * Tests which peers a robot contacts and responds to.
  *
  * @module
  */
@@ -10,7 +10,7 @@ import { samplePeers } from "../../../robots/engine/peer_sampling.ts";
 import { type Random, seededRandom } from "../../../robots/engine/random.ts";
 import { Robot } from "../../../robots/engine/robot.ts";
 import { Roster } from "../../../robots/engine/roster.ts";
-import { effectsOf, receivers, ticked } from "../../support/effects.ts";
+import { effectsOf, receivers, runTick } from "../../support/effects.ts";
 import { GSet } from "../../support/g_set.ts";
 
 const NAMES = ["a", "b", "c", "d", "e"].map(robotId);
@@ -20,30 +20,30 @@ function robotOf(id: RobotId, fanout = 1, items: readonly number[] = []) {
   return new Robot({ id, generation: 1, replica: new GSet(items), fanout, quietMs: 100, nowMs: 0 });
 }
 
-/** The middle of the `nth` of `count` equal parts of [0, 1). */
+/** Returns a constant generator that selects option `nth` out of `count`. */
 function always(nth: number, count: number): Random {
   return () => (nth + 0.5) / count;
 }
 
-describe.each(NAMES.map((_, position) => position))("at position %d of its roster", (position) => {
+describe.each(NAMES.map((_, position) => position))("Robot at roster position %d", (position) => {
   const self = NAMES[position]!;
   const others = NAMES.filter((name) => name !== self);
 
-  test("each draw is one of the others, in their order", () => {
+  test("maps random values to the other robots in roster order", () => {
     const robot = robotOf(self);
     robot.setPeers(new Roster(NAMES));
     const drawn = others.flatMap((_, nth) =>
-      receivers(ticked(robot, 0, always(nth, others.length))),
+      receivers(runTick(robot, 0, always(nth, others.length))),
     );
     expect(drawn).toEqual(others);
   });
 
-  test("draws as many different others as the fanout says and there are", () => {
+  test("contacts up to fanout distinct peers", () => {
     fc.assert(
       fc.property(fc.nat(7), fc.string(), (fanout, seed) => {
         const robot = robotOf(self, fanout);
         robot.setPeers(new Roster(NAMES));
-        const drawn = receivers(ticked(robot, 0, seededRandom(seed)));
+        const drawn = receivers(runTick(robot, 0, seededRandom(seed)));
         expect(drawn).toHaveLength(Math.min(fanout, others.length));
         expect(new Set(drawn).size).toBe(drawn.length);
         expect(others).toEqual(expect.arrayContaining(drawn));
@@ -51,12 +51,12 @@ describe.each(NAMES.map((_, position) => position))("at position %d of its roste
     );
   });
 
-  test("draws each of the others equally often", () => {
+  test("selects each peer with equal probability", () => {
     const robot = robotOf(self);
     robot.setPeers(new Roster(NAMES));
     const random = seededRandom(self);
     const draws = 4000;
-    const drawn = Array.from({ length: draws }, () => receivers(ticked(robot, 0, random))).flat();
+    const drawn = Array.from({ length: draws }, () => receivers(runTick(robot, 0, random))).flat();
     for (const other of others) {
       const times = drawn.filter((name) => name === other).length;
       // Five standard deviations of a binomial count.
@@ -65,44 +65,46 @@ describe.each(NAMES.map((_, position) => position))("at position %d of its roste
   });
 });
 
-test("a draw costs one random number, and one robot is drawn as many are", () => {
+test("selects peers and consumes randomness like samplePeers for any fanout", () => {
   fc.assert(
     fc.property(fc.string(), fc.integer({ min: 1, max: 4 }), (seed, fanout) => {
       const robot = robotOf(NAMES[2]!, fanout);
       robot.setPeers(new Roster(NAMES));
       const others = NAMES.filter((name) => name !== robot.id);
       const [random, same] = [seededRandom(seed), seededRandom(seed)];
-      const drawn = receivers(ticked(robot, 0, random));
+      const drawn = receivers(runTick(robot, 0, random));
       expect(drawn).toEqual(samplePeers(4, fanout, same).map((position) => others[position]));
       expect(random()).toBe(same());
     }),
   );
 });
 
-test("a robot that is not in its roster draws from all of it", () => {
+test("a robot outside the roster can select any roster member", () => {
   const outside = robotOf(robotId("z"));
   outside.setPeers(new Roster(NAMES));
-  const drawn = NAMES.flatMap((_, nth) => receivers(ticked(outside, 0, always(nth, NAMES.length))));
+  const drawn = NAMES.flatMap((_, nth) =>
+    receivers(runTick(outside, 0, always(nth, NAMES.length))),
+  );
   expect(drawn).toEqual(NAMES);
 });
 
 test.each([
-  ["before it has heard of a roster", undefined],
-  ["of an empty roster", []],
-  ["of a roster with only itself", [A]],
-])("%s a robot writes to nobody", (_name, ids) => {
+  ["before a roster is set", undefined],
+  ["with an empty roster", []],
+  ["when it is alone in the roster", [A]],
+])("sends no messages %s", (_name, ids) => {
   for (const fanout of [0, 1, 3]) {
     const robot = robotOf(A, fanout);
     if (ids !== undefined) robot.setPeers(new Roster(ids));
-    expect(ticked(robot, 0, always(0, 1))).toEqual([]);
+    expect(runTick(robot, 0, always(0, 1))).toEqual([]);
   }
 });
 
-test("a new roster, in which it stands elsewhere or not at all, holds from the next tick", () => {
+test("uses a new roster from the next tick even if its own position changes", () => {
   const robot = robotOf(A, 9);
   const drawn = (...names: RobotId[]) => {
     robot.setPeers(new Roster(names));
-    return receivers(ticked(robot, 0, seededRandom("7"))).sort();
+    return receivers(runTick(robot, 0, seededRandom("7"))).sort();
   };
   expect(drawn(A, ...NAMES.slice(1, 3))).toEqual(["b", "c"]);
   expect(drawn(...NAMES.slice(1), A)).toEqual(["b", "c", "d", "e"]);
@@ -110,18 +112,18 @@ test("a new roster, in which it stands elsewhere or not at all, holds from the n
   expect(drawn(A)).toEqual([]);
 });
 
-test("one roster serves many robots", () => {
+test("multiple robots can share one roster", () => {
   const roster = new Roster(NAMES);
   const robots = NAMES.map((name) => robotOf(name, 9));
   for (const robot of robots) robot.setPeers(roster);
   for (const robot of robots) {
-    const drawn = receivers(ticked(robot, 0, seededRandom("7"))).sort();
+    const drawn = receivers(runTick(robot, 0, seededRandom("7"))).sort();
     expect(drawn).toEqual(NAMES.filter((name) => name !== robot.id));
   }
 });
 
-/** Asks a robot that is in `roster` or not; to whom it writes then, and what it holds. */
-function asked(from: RobotId, roster: readonly RobotId[], sender?: number) {
+/** Sends a request from `from` and returns the reply recipients and the robot's items. */
+function sendRequest(from: RobotId, roster: readonly RobotId[], sender?: number) {
   const robot = robotOf(A, 1, [1]);
   robot.setPeers(new Roster(roster));
   const content = { summary: new Set([2]), update: [3], wantsUpdate: true, offersUpdate: true };
@@ -133,22 +135,25 @@ function asked(from: RobotId, roster: readonly RobotId[], sender?: number) {
   return { to, held: [...robot.replica.summarize()] };
 }
 
-describe("a question", () => {
-  test("of a peer is answered, wherever either stands", () => {
+describe("Robot.receive", () => {
+  test("responds to a peer at any roster position", () => {
     for (const roster of [[A, B], [B, A], [B], [...NAMES].reverse()]) {
-      expect(asked(B, roster).to).toEqual([B]);
+      expect(sendRequest(B, roster).to).toEqual([B]);
     }
   });
 
-  test("of a sender whom the caller knows is answered to that one, without a look at the roster", () => {
-    expect(asked(robotId("stranger"), [A, B], 1).to).toEqual([B]);
-    expect(asked(robotId("stranger"), [A, B], 0).to, "but never to itself").toEqual([]);
+  test("responds to the given sender index without a roster lookup", () => {
+    expect(sendRequest(robotId("unknown"), [A, B], 1).to).toEqual([B]);
+    expect(
+      sendRequest(robotId("unknown"), [A, B], 0).to,
+      "a robot never responds to itself",
+    ).toEqual([]);
   });
 
-  test("of a stranger, or in its own name, is not answered, but its update is taken", () => {
-    for (const from of [robotId("stranger"), A]) {
+  test("merges updates from an unknown sender or its own ID but does not respond", () => {
+    for (const from of [robotId("unknown"), A]) {
       for (const roster of [[A, B], [B], [A], []]) {
-        expect(asked(from, roster)).toEqual({ to: [], held: [1, 3] });
+        expect(sendRequest(from, roster)).toEqual({ to: [], held: [1, 3] });
       }
     }
   });

@@ -1,5 +1,5 @@
 /**
- * The robots of a run, by position and by name.
+ * Tests Roster lookups by position and ID.
  *
  * @module
  */
@@ -10,7 +10,7 @@ import { Roster } from "../../../robots/engine/roster.ts";
 
 const anyIds = fc.uniqueArray(fc.stringMatching(/^[A-Za-z0-9_.]{1,8}$/).map(robotId));
 
-test("has every robot at its place, and knows the place of each", () => {
+test("maps positions to IDs and IDs to positions", () => {
   fc.assert(
     fc.property(anyIds, (ids) => {
       const roster = new Roster(ids);
@@ -21,7 +21,7 @@ test("has every robot at its place, and knows the place of each", () => {
   );
 });
 
-test("has no place for a stranger, whatever the name", () => {
+test("returns -1 for unknown IDs, including Object.prototype property names", () => {
   const roster = new Roster(["a", "b"].map(robotId));
   for (const name of ["c", "A", "toString", "constructor", "__proto__", "0"]) {
     expect(roster.positionOf(robotId(name)), name).toBe(-1);
@@ -29,7 +29,7 @@ test("has no place for a stranger, whatever the name", () => {
   expect(new Roster([]).positionOf(robotId("a"))).toBe(-1);
 });
 
-test("is what its list was: later changes of that do not matter", () => {
+test("is unaffected by later changes to the input array", () => {
   const ids = ["a", "b"].map(robotId);
   const roster = new Roster(ids);
   ids.reverse();
@@ -37,6 +37,6 @@ test("is what its list was: later changes of that do not matter", () => {
   expect([roster.size, roster.at(0), roster.positionOf(robotId("c"))]).toEqual([2, "a", -1]);
 });
 
-test("of nobody is empty", () => {
+test("has size 0 for an empty list", () => {
   expect(new Roster([]).size).toBe(0);
 });

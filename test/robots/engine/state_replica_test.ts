@@ -1,7 +1,6 @@
 /**
- * Goal: the engine carries conversations: robots with data types agree under every strategy, refuse what
- * no honest peer says, and answer nobody else than those they gossip with. Method: a few robots on a small,
- * bad medium, ticked by hand.
+ * Tests StateReplica in the gossip engine: convergence under every strategy, and handling of
+ * malformed messages and unknown senders.
  */
 import { describe, expect, test } from "vitest";
 import { encodeState } from "../../../robots/crdt/entries.ts";
@@ -14,9 +13,9 @@ import { Robot } from "../../../robots/engine/robot.ts";
 import { Roster } from "../../../robots/engine/roster.ts";
 import { StateReplica } from "../../../robots/engine/state_replica.ts";
 import { STRATEGY_NAMES } from "../../../robots/reconcile/strategy.ts";
-import { type Effect, effectsOf, received, sends, ticked } from "../../support/effects.ts";
+import { type Effect, effectsOf, runReceive, sends, runTick } from "../../support/effects.ts";
 
-type Said = Message<undefined, Uint8Array>;
+type SyncMessage = Message<undefined, Uint8Array>;
 
 const TICKS_MAX = 3000;
 
@@ -34,7 +33,7 @@ function robotOf(name: string, state: GSet | KvMap, peers: readonly string[]) {
   return robot;
 }
 
-function said(from: string, update: Uint8Array): Said {
+function messageFrom(from: string, update: Uint8Array): SyncMessage {
   return {
     ...emptyDraft<undefined, Uint8Array>(),
     from: robotId(from),
@@ -44,9 +43,9 @@ function said(from: string, update: Uint8Array): Said {
   };
 }
 
-describe("robots that hold maps", () => {
+describe("robots replicating a KvMap", () => {
   test.each(STRATEGY_NAMES)(
-    "agree with %s, though messages are lost, doubled and late",
+    "converge with %s despite message loss, duplication and delay",
     (strategy) => {
       const random = seededRandom(strategy);
       const ids = ["a", "b", "c", "d"].map(robotId);
@@ -61,26 +60,26 @@ describe("robots that hold maps", () => {
         for (let key = 0; key < 30; key++) state.set(`${i} ${key}`, new Uint8Array([key]), 1000);
         state.set("common", new Uint8Array([i]), 1000);
       }
-      const onTheWay: { to: RobotId; message: Said }[] = [];
+      const inFlight: { to: RobotId; message: SyncMessage }[] = [];
       const perform = (effects: Effect<undefined, Uint8Array>[]): void => {
         for (const effect of effects) {
           if (effect.kind === "event") expect(effect.event.kind).toBe("merged");
           if (effect.kind !== "send" || random() < 0.3) continue;
-          onTheWay.push(effect);
-          if (random() < 0.2) onTheWay.push(effect);
+          inFlight.push(effect);
+          if (random() < 0.2) inFlight.push(effect);
         }
       };
       const bytes = (): Set<string> =>
         new Set(states.map((state) => Buffer.from(encodeState(state)).toString("hex")));
       let ticks = 0;
       for (; bytes().size > 1 && ticks < TICKS_MAX; ticks++) {
-        for (const robot of robots) perform(ticked(robot, 2000 + ticks, random));
-        for (let left = Math.ceil(onTheWay.length / 2); left > 0; left--) {
-          const [{ to, message }] = onTheWay.splice(randomBelow(random, onTheWay.length), 1) as [
-            (typeof onTheWay)[number],
+        for (const robot of robots) perform(runTick(robot, 2000 + ticks, random));
+        for (let left = Math.ceil(inFlight.length / 2); left > 0; left--) {
+          const [{ to, message }] = inFlight.splice(randomBelow(random, inFlight.length), 1) as [
+            (typeof inFlight)[number],
           ];
           const robot = robots.find(({ id }) => id === to)!;
-          perform(received(robot, message, 2000 + ticks));
+          perform(runReceive(robot, message, 2000 + ticks));
         }
       }
       expect(bytes().size).toBe(1);
@@ -89,49 +88,49 @@ describe("robots that hold maps", () => {
   );
 });
 
-describe("one robot", () => {
-  test("begins a conversation with a peer at each tick, with an update and no summary", () => {
+describe("Robot with a StateReplica", () => {
+  test("opens an exchange on each tick with an update and no summary", () => {
     const robot = robotOf("a", new GSet(), ["a", "b"]);
-    const [message] = sends(ticked(robot, 0, seededRandom("1")));
+    const [message] = sends(runTick(robot, 0, seededRandom("1")));
     expect(message).toMatchObject({ from: "a", seq: 1, summary: undefined, wantsUpdate: false });
     expect(message!.update!.length).toBeGreaterThan(8);
   });
 
-  test("says what was new, and by whom", () => {
+  test("emits merged with the number of new entries and the sender", () => {
     const other = new GSet();
     other.add("x");
     const [a, b] = [robotOf("a", new GSet(), ["a", "b"]), robotOf("b", other, ["a", "b"])];
     const events: unknown[] = [];
-    const deliver = (to: typeof a, message: Said): void => {
-      const effects = received(to, message, 0);
+    const deliver = (to: typeof a, message: SyncMessage): void => {
+      const effects = runReceive(to, message, 0);
       for (const effect of effects) if (effect.kind === "event") events.push(effect.event);
       for (const reply of sends(effects)) deliver(to === a ? b : a, reply);
     };
-    deliver(b, sends(ticked(a, 0, seededRandom("1")))[0]!);
+    deliver(b, sends(runTick(a, 0, seededRandom("1")))[0]!);
     expect(events).toEqual([{ kind: "merged", items: 1, peer: "b" }]);
   });
 
-  test("reports what no honest peer says, and keeps its state", () => {
+  test("refuses a malformed update without changing its state", () => {
     const state = new GSet();
     state.add("x");
     const before = encodeState(state);
     const robot = robotOf("a", state, ["a", "b"]);
     const effects = effectsOf<undefined, Uint8Array>((perform) => {
-      const nonsense = said("b", Uint8Array.from([7, 1, 9, 9]));
-      expect(robot.receive(nonsense, 0, perform)).toBe("malformed");
+      const malformed = messageFrom("b", Uint8Array.from([7, 1, 9, 9]));
+      expect(robot.receive(malformed, 0, perform)).toBe("malformed");
     });
     expect(effects).toEqual([]);
     expect(encodeState(state)).toEqual(before);
   });
 
-  test("answers nobody whom it does not know, nor itself", () => {
+  test("does not respond to unknown senders or to itself", () => {
     const other = robotOf("z", new GSet(), ["a", "z"]);
     const state = new GSet();
     state.add("x");
     const robot = robotOf("a", state, ["a", "b"]);
-    const greeting = sends(ticked(other, 0, seededRandom("1")))[0]!;
-    expect(sends(received(robot, greeting, 0))).toEqual([]);
-    expect(sends(received(robot, { ...greeting, from: robotId("a") }, 0))).toEqual([]);
-    expect(sends(received(robot, { ...greeting, from: robotId("b") }, 0))).toHaveLength(1);
+    const handshake = sends(runTick(other, 0, seededRandom("1")))[0]!;
+    expect(sends(runReceive(robot, handshake, 0))).toEqual([]);
+    expect(sends(runReceive(robot, { ...handshake, from: robotId("a") }, 0))).toEqual([]);
+    expect(sends(runReceive(robot, { ...handshake, from: robotId("b") }, 0))).toHaveLength(1);
   });
 });

@@ -1,5 +1,5 @@
 /**
- * Picking what the other lacks, within a budget of bytes.
+ * Tests the selection of missing items within a byte budget.
  *
  * @module
  */
@@ -18,16 +18,16 @@ function bitset(indexes: readonly number[]): Bitset {
   return set;
 }
 
-test("picks the first missing items, as many as fit, and at least one", () => {
+test("selects the longest prefix of missing items that fits, and at least one item", () => {
   const anyBytes = fc.array(fc.integer({ min: 1, max: 50 }), { minLength: SIZE, maxLength: SIZE });
   fc.assert(
-    fc.property(anyIndexes, anyIndexes, fc.nat(300), anyBytes, (mine, theirs, bytesMax, bytes) => {
-      const missing = mine.filter((index) => !theirs.includes(index)).sort((a, b) => a - b);
-      const picked = pickMissing(bitset(mine), bitset(theirs), bytesMax, (index) => bytes[index]!);
+    fc.property(anyIndexes, anyIndexes, fc.nat(300), anyBytes, (local, remote, bytesMax, bytes) => {
+      const missing = local.filter((index) => !remote.includes(index)).sort((a, b) => a - b);
+      const picked = pickMissing(bitset(local), bitset(remote), bytesMax, (index) => bytes[index]!);
       expect(picked).toEqual(missing.slice(0, picked.length));
       expect(picked.length === 0).toBe(missing.length === 0);
       const bytesOf = (indexes: number[]) => indexes.reduce((sum, i) => sum + bytes[i]!, 0);
-      // It fits, or it is the one that must be; and the next one would not have fitted.
+      // Only a single item may exceed the budget, and the next item must not fit.
       expect(picked.length <= 1 || bytesOf(picked) <= bytesMax).toBe(true);
       const more = missing.slice(0, picked.length + 1);
       expect(more.length === picked.length || bytesOf(more) > bytesMax).toBe(true);
@@ -35,17 +35,17 @@ test("picks the first missing items, as many as fit, and at least one", () => {
   );
 });
 
-test("fills the budget to the byte", () => {
-  const [mine, theirs] = [bitset([1, 2, 3]), bitset([])];
-  expect(pickMissing(mine, theirs, 20, () => 10)).toEqual([1, 2]);
-  expect(pickMissing(mine, theirs, 19, () => 10)).toEqual([1]);
-  expect(pickMissing(mine, theirs, 0, () => 10)).toEqual([1]);
+test("includes an item that fits the budget exactly", () => {
+  const [local, remote] = [bitset([1, 2, 3]), bitset([])];
+  expect(pickMissing(local, remote, 20, () => 10)).toEqual([1, 2]);
+  expect(pickMissing(local, remote, 19, () => 10)).toEqual([1]);
+  expect(pickMissing(local, remote, 0, () => 10)).toEqual([1]);
 });
 
-test("answer by answer, everything arrives, however small the budget", () => {
+test("transfers every item over repeated rounds for any budget", () => {
   fc.assert(
-    fc.property(anyIndexes, anyIndexes, fc.nat(30), (mine, theirs, bytesMax) => {
-      const [a, b] = [bitset(mine), bitset(theirs)];
+    fc.property(anyIndexes, anyIndexes, fc.nat(30), (local, remote, bytesMax) => {
+      const [a, b] = [bitset(local), bitset(remote)];
       for (let round = 0; round < SIZE && a.exceeds(b); round++) {
         for (const index of pickMissing(a, b, bytesMax, () => 10)) b.add(index);
       }

@@ -1,5 +1,5 @@
 /**
- * Symbols of a state: the same whichever way they came about.
+ * Tests the construction and incremental maintenance of RIBLT coded symbols.
  *
  * @module
  */
@@ -15,7 +15,7 @@ import {
 import { EntryIndex } from "../../../robots/reconcile/entry_index.ts";
 import { checksum, isMapped } from "../../../robots/reconcile/symbol_mapping.ts";
 
-/** An index of the entries of these numbers. */
+/** Builds an index with one entry per number. */
 function indexOf(numbers: Iterable<number>): EntryIndex {
   const index = new EntryIndex(new GSet());
   for (const number of numbers) index.changed(`${number}`, undefined, entryOf(number));
@@ -36,12 +36,12 @@ function upTo(count: number): number[] {
   return Array.from({ length: count }, (_, i) => i);
 }
 
-/** The indexes of an id below 3000. */
+/** Returns the symbol indexes below 3000 that an ID maps to. */
 function indexes(high: number, low: number): number[] {
   return upTo(3000).filter((index) => isMapped(high, low, index));
 }
 
-test("symbol i is what is mapped to i, joined", () => {
+test("symbol i is the XOR of the IDs mapped to index i", () => {
   const index = indexOf(upTo(50));
   const { high, low, check } = new CodedSymbols(index).below(200);
   for (let i = 0; i < 200; i++) {
@@ -57,7 +57,7 @@ test("symbol i is what is mapped to i, joined", () => {
   }
 });
 
-test("changes leave the same symbols as if all were built anew", () => {
+test("incremental updates produce the same symbols as a rebuild", () => {
   const anyChange = fc.record({ number: fc.nat(60), more: fc.nat(40) });
   fc.assert(
     fc.property(fc.uniqueArray(fc.nat(60)), fc.array(anyChange), (first, changes) => {
@@ -77,7 +77,7 @@ test("changes leave the same symbols as if all were built anew", () => {
   );
 });
 
-test("more symbols leave those that were there, and cost an eighth more at least", () => {
+test("extending preserves existing symbols and grows by at least an eighth", () => {
   const symbols = new CodedSymbols(indexOf(upTo(300)));
   const few = bytesOf(symbols, 1000);
   expect(few.length).toBe(1000 * SYMBOL_BYTES);
@@ -87,7 +87,7 @@ test("more symbols leave those that were there, and cost an eighth more at least
   expect(more).toEqual(bytesOf(new CodedSymbols(indexOf(upTo(300))), 1001));
 });
 
-test("nothing is built before it is asked for, and never more than the maximum", () => {
+test("computes symbols lazily and never exceeds SYMBOLS_MAX", () => {
   const index = indexOf([1]);
   const symbols = new CodedSymbols(index);
   index.changed("2", undefined, entryOf(2));
@@ -97,7 +97,7 @@ test("nothing is built before it is asked for, and never more than the maximum",
   expect(symbols.end).toBe(SYMBOLS_MAX);
 });
 
-test("index i has an id with the probability that makes decoding cheap", () => {
+test("maps an ID to index i with probability about 1 / (1 + i / 2)", () => {
   const index = indexOf(upTo(20_000));
   const share = (i: number): number => {
     let mapped = 0;
@@ -114,7 +114,7 @@ test("index i has an id with the probability that makes decoding cheap", () => {
   }
 });
 
-test("the walk of an id is the same on every machine", () => {
+test("the index walk matches the golden sequences", () => {
   expect(indexes(0x01234567, 0x89abcdef)).toMatchInlineSnapshot(`
     [
       0,
@@ -162,6 +162,6 @@ test("the walk of an id is the same on every machine", () => {
   `);
 });
 
-test("an empty symbol is no id", () => {
+test("the checksum of ID 0 is nonzero, unlike an empty symbol's", () => {
   expect(checksum(0, 0)).not.toBe(0);
 });

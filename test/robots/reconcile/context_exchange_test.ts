@@ -1,6 +1,6 @@
 /**
- * Replicas of kv_map that talk by any strategy learn what others have seen and forgotten: so tombstones
- * go everywhere, and nobody keeps for ever what another one has forgotten.
+ * Tests that KvMap replicas exchange causal contexts under every strategy, so that all replicas
+ * eventually collect their tombstones.
  *
  * @module
  */
@@ -13,7 +13,7 @@ import { Reconcilable } from "../../../robots/reconcile/reconcilable.ts";
 import { STRATEGY_NAMES } from "../../../robots/reconcile/strategy.ts";
 import {
   collectAmong,
-  converse,
+  syncReplicas,
   KvGossip,
   type Replica,
   replicaOf,
@@ -25,18 +25,18 @@ const ONE = Uint8Array.of(1);
 const SEEDS = Number(process.env["HEARSAY_SEEDS"] ?? runs(10, 30));
 const FIRST_SEED = Number(process.env["HEARSAY_FIRST_SEED"] ?? 0);
 
-function meet(...all: Replica[]): void {
-  for (const a of all) for (const b of all) if (a !== b) converse(a, b, {}, 1000);
+function syncAll(...all: Replica[]): void {
+  for (const a of all) for (const b of all) if (a !== b) syncReplicas(a, b, {}, 1000);
 }
 
-/** What becomes of `bytes` at `state`. */
+/** Delivers `bytes` to `state` and returns "accepted" or the refusal reason. */
 function reasonOf(state: Entries, bytes: Uint8Array): string {
-  const heard = new SyncSessions(new Reconcilable(state)).receive("b", bytes, 0);
-  return heard.kind === "refused" ? heard.reason : heard.kind;
+  const result = new SyncSessions(new Reconcilable(state)).receive("b", bytes, 0);
+  return result.kind === "refused" ? result.reason : result.kind;
 }
 
-describe.each(STRATEGY_NAMES)("under %s", (strategy) => {
-  test("tombstones of keys that were written twice before anybody heard are forgotten", () => {
+describe.each(STRATEGY_NAMES)("tombstone collection with %s", (strategy) => {
+  test("collects tombstones of keys that were overwritten before the first sync", () => {
     const all = ["a", "b", "c"].map((name) => replicaOf(name, strategy)) as [Replica, ...Replica[]];
     const [{ map }] = all;
     for (let i = 0; i < 20; i++) {
@@ -45,39 +45,39 @@ describe.each(STRATEGY_NAMES)("under %s", (strategy) => {
       map.delete(`k${i}`, 1000);
     }
     for (let round = 0; round < 6; round++) {
-      meet(...all);
+      syncAll(...all);
       for (const replica of all) collectAmong(replica, all);
     }
     expect(all.map((replica) => replica.map.size)).toEqual([0, 0, 0]);
-    meet(...all);
-    meet(...all);
+    syncAll(...all);
+    syncAll(...all);
     const [a, b] = all as [Replica, Replica, Replica];
-    const idle = [converse(a, b, {}, 1000), converse(b, a, {}, 1000)];
-    expect(idle, "there is nothing to say any more").toEqual([1, 1]);
+    const idle = [syncReplicas(a, b, {}, 1000), syncReplicas(b, a, {}, 1000)];
+    expect(idle, "an idle exchange takes one message").toEqual([1, 1]);
   });
 
-  test("one that forgets first and then overwrites leaves nobody behind", () => {
+  test("converges when one replica collects a tombstone and then overwrites another key", () => {
     const [a, b] = [replicaOf("a", strategy), replicaOf("b", strategy)];
     a.map.set("x", ONE, 1000);
     b.map.set("y", ONE, 1000);
-    for (let i = 0; i < 3; i++) meet(a, b);
+    for (let i = 0; i < 3; i++) syncAll(a, b);
     a.map.delete("x", 1000);
-    for (let i = 0; i < 3; i++) meet(a, b);
+    for (let i = 0; i < 3; i++) syncAll(a, b);
     expect(collectAmong(a, [a, b]) + collectAmong(a, [a, b])).toBe(1);
     for (let i = 0; i < 2; i++) a.map.set("y", ONE, 1000);
     expect(b.map.size).toBe(2);
-    for (let i = 0; i < 4; i++) meet(a, b);
+    for (let i = 0; i < 4; i++) syncAll(a, b);
     expect(encodeState(b.map)).toEqual(encodeState(a.map));
     expect([a.map.size, b.map.size]).toEqual([1, 1]);
     expect(b.map.collected).toEqual(a.map.collected);
   });
 
-  test("a newcomer does not keep others from forgetting what somebody idle deleted", () => {
+  test("keeps collecting after a new replica joins that never saw an idle node's writes", () => {
     const [a, b] = [replicaOf("a", strategy), replicaOf("b", strategy)];
     a.map.set("x", ONE, 1000);
     a.map.delete("x", 1000);
     for (let i = 0; i < 3; i++) {
-      meet(a, b);
+      syncAll(a, b);
       for (const replica of [a, b]) collectAmong(replica, [a, b]);
     }
     expect([a.map.size, b.map.size]).toEqual([0, 0]);
@@ -85,43 +85,43 @@ describe.each(STRATEGY_NAMES)("under %s", (strategy) => {
     b.map.set("y", ONE, 1000);
     b.map.delete("y", 1000);
     for (let i = 0; i < 6; i++) {
-      meet(a, b, c);
+      syncAll(a, b, c);
       for (const replica of [a, b, c]) collectAmong(replica, [a, b, c]);
     }
     expect([a, b, c].map(({ map }) => map.size)).toEqual([0, 0, 0]);
   });
 });
 
-describe("a standing", () => {
+describe("ContextExchange", () => {
   const [SMALL, LARGE] = [1024, 64 * 1024];
 
-  test("that does not fit into a message is not sent", () => {
-    const { talks, map } = replicaOf("a", "auto");
-    expect(talks.begin("b", 0).length).toBe(2);
+  test("does not send a context that exceeds the message size limit", () => {
+    const { sessions, map } = replicaOf("a", "auto");
+    expect(sessions.begin("b", 0).length).toBe(2);
     for (let i = 0; i < 300; i++) {
       const other = new KvMap(`node ${i}`);
       other.set(`k${i}`, ONE, 0);
       map.join(other.entry(`k${i}`)!, 0);
     }
     expect(map.causalContext.encode().length).toBeGreaterThan(SMALL);
-    expect(talks.begin("b", 0).length).toBe(1);
+    expect(sessions.begin("b", 0).length).toBe(1);
     const large = new SyncSessions(new Reconcilable(map), { messageBytesMax: LARGE });
     expect(large.begin("b", 0).length).toBe(2);
   });
 
-  test("is refused when it makes no sense, and by a type that has none", () => {
-    const [, told] = replicaOf("b", "auto").talks.begin("a", 0) as [Uint8Array, Uint8Array];
-    expect(reasonOf(new KvMap("a"), told)).toBe("accepted");
-    for (let end = 2; end < told.length; end++) {
-      expect(reasonOf(new KvMap("a"), told.subarray(0, end))).toBe("malformed");
+  test("rejects a malformed context, and any context for a type that has none", () => {
+    const [, context] = replicaOf("b", "auto").sessions.begin("a", 0) as [Uint8Array, Uint8Array];
+    expect(reasonOf(new KvMap("a"), context)).toBe("accepted");
+    for (let end = 2; end < context.length; end++) {
+      expect(reasonOf(new KvMap("a"), context.subarray(0, end))).toBe("malformed");
     }
-    expect(reasonOf(new KvMap("a"), told.with(2, 3))).toBe("malformed");
-    expect(reasonOf(new GSet(), told)).toBe("unsupported");
+    expect(reasonOf(new KvMap("a"), context.with(2, 3))).toBe("malformed");
+    expect(reasonOf(new GSet(), context)).toBe("unsupported");
   });
 });
 
-test("whatever strategies they have and whatever is lost: all agree, and all tombstones go", () => {
-  let forgotten = 0;
+test("replicas converge and collect all tombstones with mixed strategies and message loss", () => {
+  let collected = 0;
   for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
     const world = new KvGossip(seed);
     try {
@@ -131,19 +131,19 @@ test("whatever strategies they have and whatever is lost: all agree, and all tom
     }
     for (const key of KEYS) {
       const latest = world.latest(key);
-      const alive = world.alive(world.all[0]!, key);
-      const said = `seed ${seed}, key ${key}`;
+      const alive = world.currentWrite(world.all[0]!, key);
+      const label = `seed ${seed}, key ${key}`;
       if (alive !== undefined && alive !== latest) {
-        // What a deletion has not known may outlive it, when its writer was taken for dead.
-        expect(world.away, said).toBeDefined();
+        // A write concurrent with a deletion may survive it if the writer was considered dead.
+        expect(world.isolated, label).toBeDefined();
         const deletions = [...world.writes.values()].filter(({ isDelete }) => isDelete);
         expect(
           deletions.some(({ past }) => past.has(alive)),
-          said,
+          label,
         ).toBe(false);
-      } else expect(alive, said).toBe(latest?.isDelete === true ? undefined : latest);
+      } else expect(alive, label).toBe(latest?.isDelete === true ? undefined : latest);
     }
-    forgotten += world.forgotten;
+    collected += world.collected;
   }
-  expect(forgotten).toBeGreaterThan(SEEDS);
+  expect(collected).toBeGreaterThan(SEEDS);
 });

@@ -1,8 +1,8 @@
 /**
- * Goal: replicas of every type agree to the byte under every strategy that the type allows, though
- * messages are lost, doubled and overtake each other. Method: each seed draws how many replicas there
- * are, what they do meanwhile, and how bad their link is. Then nobody writes any more, the link stays as
- * bad as it was, and they must agree within a number of rounds.
+ * Tests that every data type converges to identical bytes under every supported strategy despite
+ * message loss, duplication and reordering. Each seed selects the replica count, operations and
+ * fault rates. Writes then stop while faults continue, and the replicas must converge within a
+ * bounded number of rounds.
  */
 import { describe, expect, test } from "vitest";
 import { encodeState } from "../../../robots/crdt/entries.ts";
@@ -16,12 +16,12 @@ import {
   type StrategyName,
 } from "../../../robots/reconcile/strategy.ts";
 import { ANY_TYPE, type AnyType } from "../../support/any_type.ts";
-import { type Link, talk } from "../../support/talk.ts";
+import { type Link, runExchange } from "../../support/sync_exchange.ts";
 import { runs } from "../../support/runs.ts";
 
 const SEEDS = Number(process.env["HEARSAY_SEEDS"] ?? runs(4, 12));
 
-/** With half of all messages lost and a dozen needed in a row, one conversation in 4096 succeeds. */
+/** At 50% loss, an exchange that needs 12 consecutive messages succeeds once in 4,096 attempts. */
 const ROUNDS_MAX = 5000;
 
 const LIMITS = { messageBytesMax: 512, burstMessagesMax: 4 };
@@ -30,7 +30,7 @@ class World {
   readonly replicas: { state: Reconcilable; act: (random: Random, nowMs: number) => void }[];
   readonly random: Random;
   readonly #link: Link;
-  readonly #sides: SyncSession[][];
+  readonly #sessions: SyncSession[][];
   #nowMs = 1_000_000;
   readonly refusals: string[] = [];
   largestBytes = 0;
@@ -48,7 +48,7 @@ class World {
       duplicate: this.random() * 0.5,
       reorder: this.random() * 0.5,
     };
-    this.#sides = this.replicas.map(({ state }) =>
+    this.#sessions = this.replicas.map(({ state }) =>
       this.replicas.map(() => strategyOf(strategy).createSession(state, LIMITS)),
     );
   }
@@ -59,7 +59,7 @@ class World {
     );
   }
 
-  /** Everybody does a few things, perhaps with a wrong clock. */
+  /** Applies a few random operations to each replica, with clock skew. */
   write(): void {
     this.#nowMs += randomBelow(this.random, 50);
     for (const { act } of this.replicas) {
@@ -69,22 +69,29 @@ class World {
     }
   }
 
-  /** Everybody talks to somebody. */
+  /** Syncs each replica with a random peer. */
   gossip(): void {
     const order = shuffle([...this.replicas.keys()], this.random);
     for (const a of order) {
       const b = (a + 1 + randomBelow(this.random, this.replicas.length - 1)) % this.replicas.length;
-      const talked = talk(this.#sides[a]![b]!, this.#sides[b]![a]!, this.#link, this.#nowMs);
-      this.largestBytes = Math.max(this.largestBytes, talked.largestBytes);
-      this.refusals.push(...talked.refusals);
+      const stats = runExchange(
+        this.#sessions[a]![b]!,
+        this.#sessions[b]![a]!,
+        this.#link,
+        this.#nowMs,
+      );
+      this.largestBytes = Math.max(this.largestBytes, stats.largestBytes);
+      this.refusals.push(...stats.refusals);
     }
   }
 }
 
 for (const type of ANY_TYPE) {
-  describe(`a ${type.name}`, () => {
+  describe(`replicated ${type.name}`, () => {
     const allowed = STRATEGY_NAMES.filter((name) => {
-      return strategyOf(name).refuses(new Reconcilable(type.make("n").state)) === undefined;
+      return (
+        strategyOf(name).unsupportedReason(new Reconcilable(type.make("n").state)) === undefined
+      );
     });
 
     test.each(allowed)("converges with %s", (strategy) => {
@@ -103,16 +110,18 @@ for (const type of ANY_TYPE) {
         const digests = world.replicas.map(({ state }) => stateDigest(state.entries));
         expect(new Set(digests).size).toBe(1);
         expect(world.largestBytes).toBeLessThanOrEqual(LIMITS.messageBytesMax);
-        // An honest peer is never refused, whatever the link does.
+        // Network faults must never cause a correct peer's message to be refused.
         expect(world.refusals, `seed ${seed}`).toEqual([]);
       }
     });
   });
 }
 
-test("only types that number their updates allow delta", () => {
+test("delta supports only the types with versioned updates", () => {
   const allow = ANY_TYPE.filter((type) => {
-    return strategyOf("delta").refuses(new Reconcilable(type.make("n").state)) === undefined;
+    return (
+      strategyOf("delta").unsupportedReason(new Reconcilable(type.make("n").state)) === undefined
+    );
   });
   expect(allow.map(({ name }) => name)).toEqual([
     "g_counter",

@@ -1,5 +1,5 @@
 /**
- * Estimating how much differs.
+ * Tests the accuracy and incremental maintenance of DifferenceSketch.
  *
  * @module
  */
@@ -24,7 +24,7 @@ function indexOf(names: Iterable<string>): EntryIndex {
   return index;
 }
 
-function named(prefix: string, count: number): string[] {
+function makeNames(prefix: string, count: number): string[] {
   return Array.from({ length: count }, (_, i) => `${prefix} ${i}`);
 }
 
@@ -34,12 +34,15 @@ function bytesOf(sketch: DifferenceSketch): Uint8Array {
   return writer.finish();
 }
 
-/** What the estimate is off by, of states with `common` entries and `differing` ones. */
+/**
+ * Returns the relative estimation error for states with `common` shared and `differing` unshared
+ * entries.
+ */
 function errorOf(common: number, differing: number, seed: number): number {
-  const both = named("both", common);
+  const both = makeNames("both", common);
   const half = Math.ceil(differing / 2);
-  const a = new DifferenceSketch(indexOf([...both, ...named(`a${seed}`, half)]));
-  const b = new DifferenceSketch(indexOf([...both, ...named(`b${seed}`, differing - half)]));
+  const a = new DifferenceSketch(indexOf([...both, ...makeNames(`a${seed}`, half)]));
+  const b = new DifferenceSketch(indexOf([...both, ...makeNames(`b${seed}`, differing - half)]));
   expect(a.estimate(bytesOf(b))).toBe(b.estimate(bytesOf(a)));
   return a.estimate(bytesOf(b)) / differing - 1;
 }
@@ -54,12 +57,12 @@ test.each([1, 10, 100, 1000, 20_000])("estimates %i differences without bias", (
   expect(deviation).toBeLessThan(0.26);
 });
 
-test("equal states differ in nothing, however large they are", () => {
-  const sketch = new DifferenceSketch(indexOf(named("x", 30_000)));
+test("estimates zero differences for large equal states", () => {
+  const sketch = new DifferenceSketch(indexOf(makeNames("x", 30_000)));
   expect(sketch.estimate(bytesOf(sketch))).toBe(0);
 });
 
-test("changes leave the same sketch as if it were built anew", () => {
+test("incremental updates produce the same sketch as a rebuild", () => {
   fc.assert(
     fc.property(fc.array(fc.nat(30)), fc.array(fc.nat(30)), (first, changes) => {
       const held = new Set(first.map(String));
@@ -75,8 +78,8 @@ test("changes leave the same sketch as if it were built anew", () => {
   );
 });
 
-test("is read as it was written", () => {
-  const bytes = bytesOf(new DifferenceSketch(indexOf(named("x", 100))));
+test("a sketch round-trips through its encoding", () => {
+  const bytes = bytesOf(new DifferenceSketch(indexOf(makeNames("x", 100))));
   expect(bytes.length).toBe(SKETCH_BYTES);
   const reader = new ByteReader(bytes);
   expect(readSketch(reader)).toEqual(bytes);

@@ -1,6 +1,4 @@
-/**
- * Goal: the index holds exactly the ids of the entries, whatever changes.
- */
+/** Tests that EntryIndex stays consistent with its state. */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { entryId, hexOf, stateDigest } from "../../../robots/crdt/entry_id.ts";
@@ -8,7 +6,7 @@ import { GSet } from "../../../robots/crdt/g_set.ts";
 import { LwwMap } from "../../../robots/crdt/lww_map.ts";
 import { EntryIndex } from "../../../robots/reconcile/entry_index.ts";
 
-/** The ids that the index finds, as text, ascending. */
+/** Returns the indexed IDs as sorted hex strings. */
 function idsOf(index: EntryIndex): string[] {
   const ids: string[] = [];
   for (let slot = 0; slot < index.slotsEnd; slot++) {
@@ -32,7 +30,7 @@ function expectIndexed(index: EntryIndex, state: LwwMap): void {
   }
 }
 
-test("follows every change of a map, from any beginning", () => {
+test("tracks random changes to a map from any initial state", () => {
   const anyChange = fc.record({ key: fc.integer({ min: 0, max: 40 }), removes: fc.boolean() });
   fc.assert(
     fc.property(fc.array(anyChange), fc.array(anyChange, { size: "large" }), (before, after) => {
@@ -52,7 +50,7 @@ test("follows every change of a map, from any beginning", () => {
   );
 });
 
-test("finds every id and no other among very many", () => {
+test("finds exactly the indexed IDs among 20,000 entries", () => {
   const state = new GSet();
   const index = new EntryIndex(state);
   for (let i = 0; i < 20_000; i++) state.add(String(i));
@@ -64,19 +62,19 @@ test("finds every id and no other among very many", () => {
   expect(index.find(1, 2)).toBe(-1);
 });
 
-test("gives slots back and tells those who follow it", () => {
-  const told: string[] = [];
+test("reuses freed slots and notifies subscribers", () => {
+  const events: string[] = [];
   const index = new EntryIndex(new GSet());
-  index.follow({
-    filled: (slot) => told.push(`filled ${slot} ${index.keyAt(slot)}`),
-    emptied: (slot) => told.push(`emptied ${slot} ${index.keyAt(slot)}`),
+  index.subscribe({
+    filled: (slot) => events.push(`filled ${slot} ${index.keyAt(slot)}`),
+    emptied: (slot) => events.push(`emptied ${slot} ${index.keyAt(slot)}`),
   });
   index.changed("a", undefined, new Uint8Array([1]));
   index.changed("b", undefined, new Uint8Array([2]));
   index.changed("a", new Uint8Array([1]), new Uint8Array([3]));
   index.changed("b", new Uint8Array([2]), undefined);
   index.changed("c", undefined, new Uint8Array([4]));
-  expect(told).toEqual([
+  expect(events).toEqual([
     "filled 0 a",
     "filled 1 b",
     "emptied 0 a",
@@ -87,7 +85,7 @@ test("gives slots back and tells those who follow it", () => {
   expect(index.slotsEnd).toBe(2);
 });
 
-test("looks at the first of two entries with one id, and forgets only that one", () => {
+test("indexes only the first of two colliding entries and ignores removal of the second", () => {
   const index = new EntryIndex(new GSet());
   const bytes = new Uint8Array([7]);
   index.changed("a", undefined, bytes);

@@ -1,6 +1,4 @@
-/**
- * Goal: entries are asked for and given within the limits, and nothing else is taken for that.
- */
+/** Tests the packing, limits and validation of entry transfers and requests. */
 import { expect, test } from "vitest";
 import { ByteReader } from "../../../robots/crdt/bytes.ts";
 import { GSet } from "../../../robots/crdt/g_set.ts";
@@ -34,69 +32,69 @@ function slotsOf(state: Reconcilable): number[] {
   return Array.from({ length: state.index.slotsEnd }, (_, slot) => slot);
 }
 
-test("gives entries in as few messages as fit, in order", () => {
+test("packs entries into as few messages as possible", () => {
   const state = many(100, 40);
   const limits = { messageBytesMax: 512, burstMessagesMax: 100 };
   const messages = entryMessages(state, CODE, slotsOf(state), limits);
   expect(messages.map(({ length }) => length).every((length) => length <= 512)).toBe(true);
   expect(messages.map(entriesIn).reduce((sum, each) => sum + each)).toBe(100);
-  // Twelve of 42 bytes fit, and thirteen would not.
+  // Twelve 42-byte entries fit in a message; thirteen do not.
   expect(entriesIn(messages[0]!)).toBe(12);
   const other = setOf();
   for (const message of messages) {
-    const heard = receiveMessage(other, CODE, message, limits, 0, () => refused("malformed"));
-    expect(heard.kind).toBe("accepted");
+    const result = receiveMessage(other, CODE, message, limits, 0, () => refused("malformed"));
+    expect(result.kind).toBe("accepted");
   }
   expect(other.index.digest).toEqual(state.index.digest);
 });
 
-test("stops at the most messages that a burst may have", () => {
+test("stops at the burst limit", () => {
   const state = many(100, 40);
   const limits = { messageBytesMax: 512, burstMessagesMax: 3 };
   expect(entryMessages(state, CODE, slotsOf(state), limits).map(entriesIn)).toEqual([12, 12, 12]);
 });
 
-test("leaves out an entry that no message can carry, and gives the others", () => {
+test("skips an oversized entry and sends the rest", () => {
   const state = setOf("a", "b".repeat(600), "c");
   const limits = { messageBytesMax: 512, burstMessagesMax: 3 };
   expect(entryMessages(state, CODE, slotsOf(state), limits).map(entriesIn)).toEqual([2]);
 });
 
-test("what is wanted by half an id is given", () => {
+test("sends the entries requested by the lower halves of their IDs", () => {
   const state = many(300, 10);
   const limits = { messageBytesMax: 512, burstMessagesMax: 50 };
-  const wanted = slotsOf(state).filter((slot) => slot % 2 === 0);
-  const wants = requestMessages(
+  const requested = slotsOf(state).filter((slot) => slot % 2 === 0);
+  const requests = requestMessages(
     CODE,
-    wanted.map((slot) => state.index.low[slot]!),
+    requested.map((slot) => state.index.low[slot]!),
     limits,
   );
-  expect(wants).toHaveLength(2);
+  expect(requests).toHaveLength(2);
   const other = setOf();
-  for (const want of wants) {
-    const heard = receiveMessage(state, CODE, want, limits, 0, () => refused("malformed"));
-    if (heard.kind === "refused") throw new Error(heard.reason);
-    for (const give of heard.replies) {
-      receiveMessage(other, CODE, give, limits, 0, () => refused("malformed"));
+  for (const request of requests) {
+    const result = receiveMessage(state, CODE, request, limits, 0, () => refused("malformed"));
+    if (result.kind === "refused") throw new Error(result.reason);
+    for (const reply of result.replies) {
+      receiveMessage(other, CODE, reply, limits, 0, () => refused("malformed"));
     }
   }
   expect([...other.entries.keys()]).toEqual(
-    wanted.map((slot) => state.index.keyAt(slot)!).sort((a, b) => (a < b ? -1 : 1)),
+    requested.map((slot) => state.index.keyAt(slot)!).sort((a, b) => (a < b ? -1 : 1)),
   );
 });
 
 test.each([
-  ["nothing", [], "malformed"],
-  ["another strategy", [6, 1, 0], "malformed"],
-  ["no kind", [7], "malformed"],
-  ["a kind that there is not", [7, 0], "malformed"],
-  ["more entries than bytes", [7, 1, 200, 1], "malformed"],
-  ["bytes behind the last entry", [7, 1, 0, 0], "malformed"],
-  ["half a want", [7, 2, 1, 0, 0], "malformed"],
-  ["more than a message may have", Array.from({ length: 600 }, () => 7), "oversized"],
-] as const)("refuses %s", (_words, bytes, reason) => {
+  ["an empty message", [], "malformed"],
+  ["a message for another strategy", [6, 1, 0], "malformed"],
+  ["a message without a kind", [7], "malformed"],
+  ["an invalid message kind", [7, 0], "malformed"],
+  ["an entry count that exceeds the input", [7, 1, 200, 1], "malformed"],
+  ["trailing bytes after the last entry", [7, 1, 0, 0], "malformed"],
+  ["a truncated request", [7, 2, 1, 0, 0], "malformed"],
+  ["an oversized message", Array.from({ length: 600 }, () => 7), "oversized"],
+] as const)("rejects %s", (_label, bytes, reason) => {
   const state = setOf("a");
   const limits = { messageBytesMax: 512, burstMessagesMax: 3 };
-  const heard = receiveMessage(state, CODE, Uint8Array.from(bytes), limits, 0, () => NO_REPLY);
-  expect(heard).toEqual({ kind: "refused", reason });
+  const result = receiveMessage(state, CODE, Uint8Array.from(bytes), limits, 0, () => NO_REPLY);
+  expect(result).toEqual({ kind: "refused", reason });
 });

@@ -1,7 +1,6 @@
 /**
- * Goal: whatever a peer says, a side answers or refuses: it never throws, never writes what no honest peer
- * would have it write, and its answers are bounded. Method: real conversations whose messages are cut,
- * flipped, joined and made up; every failure names its seed.
+ * Fuzzes every strategy with truncated, corrupted, spliced and random messages. A session must
+ * never throw, change its state on a refused message, or exceed its reply limits.
  */
 import { describe, expect, test } from "vitest";
 import { encodeState } from "../../../robots/crdt/entries.ts";
@@ -23,36 +22,36 @@ const MESSAGES = 150;
 const LIMITS = { messageBytesMax: 1024, burstMessagesMax: 8 };
 const NOW_MS = 1_000_000;
 
-/** A state in which something was done `times` times. */
+/** Creates a state by applying `times` random operations. */
 function stateOf(type: AnyType, node: string, times: number, random: Random): Reconcilable {
   const { state, act } = type.make(node);
   for (let i = 0; i < times; i++) act(random, NOW_MS);
   return new Reconcilable(state);
 }
 
-/** Real messages of both sides of some conversations. */
-function harvest(type: AnyType, strategy: StrategyName, random: Random): Uint8Array[] {
-  const sides = ["x", "y"].map((node) => {
+/** Captures the messages of a real exchange in both directions. */
+function captureMessages(type: AnyType, strategy: StrategyName, random: Random): Uint8Array[] {
+  const sessions = ["x", "y"].map((node) => {
     return strategyOf(strategy).createSession(stateOf(type, node, 40, random), LIMITS);
   });
   const all: Uint8Array[] = [];
-  let waiting: { to: number; bytes: Uint8Array }[] = sides[0]!
+  let waiting: { to: number; bytes: Uint8Array }[] = sessions[0]!
     .begin(NOW_MS)
     .map((bytes) => ({ to: 1, bytes }));
   while (waiting.length > 0 && all.length < MESSAGES) {
     const next: typeof waiting = [];
     for (const { to, bytes } of waiting) {
       all.push(bytes);
-      const heard = sides[to]!.receive(bytes, NOW_MS);
-      if (heard.kind === "refused") continue;
-      next.push(...heard.replies.map((reply) => ({ to: 1 - to, bytes: reply })));
+      const result = sessions[to]!.receive(bytes, NOW_MS);
+      if (result.kind === "refused") continue;
+      next.push(...result.replies.map((reply) => ({ to: 1 - to, bytes: reply })));
     }
     waiting = next;
   }
   return all;
 }
 
-function spoiled(messages: readonly Uint8Array[], random: Random): Uint8Array {
+function mutate(messages: readonly Uint8Array[], random: Random): Uint8Array {
   const message = Uint8Array.from(messages[randomBelow(random, messages.length)]!);
   const other = messages[randomBelow(random, messages.length)]!;
   const at = randomBelow(random, message.length);
@@ -68,7 +67,7 @@ function spoiled(messages: readonly Uint8Array[], random: Random): Uint8Array {
     case 3:
       return Uint8Array.from([...message.subarray(0, at), ...other.subarray(at)]);
     case 4:
-      // A number as large as there can be.
+      // Insert the largest valid varint.
       return Uint8Array.from([
         ...message.subarray(0, at),
         255,
@@ -89,10 +88,10 @@ function spoiled(messages: readonly Uint8Array[], random: Random): Uint8Array {
   }
 }
 
-function expectBounded(heard: ReceiveResult): void {
-  if (heard.kind === "refused") return;
-  expect(heard.replies.length).toBeLessThanOrEqual(LIMITS.burstMessagesMax);
-  for (const reply of heard.replies) {
+function expectBounded(result: ReceiveResult): void {
+  if (result.kind === "refused") return;
+  expect(result.replies.length).toBeLessThanOrEqual(LIMITS.burstMessagesMax);
+  for (const reply of result.replies) {
     expect(reply.length).toBeLessThanOrEqual(LIMITS.messageBytesMax);
   }
 }
@@ -101,46 +100,52 @@ function bytesOf(state: Reconcilable): string {
   return Buffer.from(encodeState(state.entries)).toString("hex");
 }
 
-/** The side hears `message`; what it refuses must not have changed anything. */
-function hearUnshaken(side: SyncSession, state: Reconcilable, message: Uint8Array): ReceiveResult {
+/** Delivers `message` and checks that the state changes only if new entries are reported. */
+function receiveAndCheck(
+  session: SyncSession,
+  state: Reconcilable,
+  message: Uint8Array,
+): ReceiveResult {
   const before = bytesOf(state);
-  const heard = side.receive(message, NOW_MS);
-  expectBounded(heard);
-  if (heard.kind === "refused") expect(bytesOf(state)).toBe(before);
-  else if (heard.items === 0) expect(bytesOf(state)).toBe(before);
-  return heard;
+  const result = session.receive(message, NOW_MS);
+  expectBounded(result);
+  if (result.kind === "refused") expect(bytesOf(state)).toBe(before);
+  else if (result.items === 0) expect(bytesOf(state)).toBe(before);
+  return result;
 }
 
 describe.each(STRATEGY_NAMES)("%s", (strategy) => {
   const types = ANY_TYPE.filter((type) => {
-    return strategyOf(strategy).refuses(new Reconcilable(type.make("n").state)) === undefined;
+    return (
+      strategyOf(strategy).unsupportedReason(new Reconcilable(type.make("n").state)) === undefined
+    );
   });
 
   test.each(types.map((type) => [type.name, type] as const))(
-    "of a %s hears spoiled messages without harm",
+    "handles fuzzed %s messages without throwing or exceeding its limits",
     (name, type) => {
       for (let seed = 1; seed <= SEEDS; seed++) {
         const random = seededRandom(`hostile ${strategy} ${name} ${seed}`);
-        const messages = harvest(type, strategy, random);
+        const messages = captureMessages(type, strategy, random);
         const state = stateOf(type, "n", 30, random);
-        const side = strategyOf(strategy).createSession(state, LIMITS);
+        const session = strategyOf(strategy).createSession(state, LIMITS);
         for (let i = 0; i < MESSAGES; i++) {
-          if (random() < 0.2) side.begin(NOW_MS);
-          hearUnshaken(side, state, spoiled(messages, random));
+          if (random() < 0.2) session.begin(NOW_MS);
+          receiveAndCheck(session, state, mutate(messages, random));
         }
-        // It still answers an honest peer.
-        expect(side.begin(NOW_MS).length).toBeGreaterThan(0);
+        // The session can still start an exchange.
+        expect(session.begin(NOW_MS).length).toBeGreaterThan(0);
       }
     },
   );
 
-  test("refuses what is too large, empty, or of nobody, at once", () => {
+  test("rejects oversized, empty, truncated and unknown-strategy messages", () => {
     const state = stateOf(types[0]!, "n", 30, seededRandom("1"));
-    const side = strategyOf(strategy).createSession(state, LIMITS);
+    const session = strategyOf(strategy).createSession(state, LIMITS);
     const code = STRATEGY_CODES[strategy];
     const huge = new Uint8Array(LIMITS.messageBytesMax + 1).fill(code);
     for (const message of [huge, new Uint8Array(0), Uint8Array.of(code), Uint8Array.of(200, 3)]) {
-      expect(hearUnshaken(side, state, message).kind).toBe("refused");
+      expect(receiveAndCheck(session, state, message).kind).toBe("refused");
     }
   });
 });

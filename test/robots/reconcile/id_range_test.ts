@@ -1,5 +1,5 @@
 /**
- * Ids of 64 bits as numbers, and how those of a range are written: held against BigInt.
+ * Tests 64-bit ID arithmetic and range encoding against BigInt.
  *
  * @module
  */
@@ -14,7 +14,7 @@ import {
   type IdRange,
   readIds,
   sharedBytes,
-  truncated,
+  truncateId,
   withByte,
   writeIds,
 } from "../../../robots/reconcile/id_range.ts";
@@ -29,13 +29,13 @@ const hexOf = (id: EntryId): string => valueOf(id).toString(16).padStart(16, "0"
 const LAST = 2n ** 64n - 1n;
 const anyValue = fc.bigInt({ min: 0n, max: LAST });
 const anyId = anyValue.map(idOf);
-/** Wide and narrow ones, and those that end where ids end. */
+/** Generates wide and narrow ranges, including some that extend to the end of the ID space. */
 const anyRange = fc.tuple(anyValue, fc.nat(64), anyValue).map(([from, bits, more]): IdRange => {
   const to = from + 1n + (more >> BigInt(bits));
   return { from: idOf(from), to: to > LAST ? END : idOf(to) };
 });
 
-/** Ids of a range: its first and its last one, and any between. */
+/** Generates IDs within a range, biased toward its bounds. */
 function anyIdsOf(range: IdRange) {
   const [from, to] = [valueOf(range.from), valueOf(range.to)];
   const anyInside = fc.oneof(
@@ -47,7 +47,7 @@ function anyIdsOf(range: IdRange) {
     .map((values) => ({ range, ids: values.map(idOf).sort(compareIds) }));
 }
 
-test("orders ids, and counts bytes from the most significant one", () => {
+test("compares and indexes IDs as big-endian integers", () => {
   fc.assert(
     fc.property(anyId, anyId, fc.nat(8), fc.nat(7), (a, b, bytes, position) => {
       expect(compareIds(a, b) < 0).toBe(valueOf(a) < valueOf(b));
@@ -55,14 +55,14 @@ test("orders ids, and counts bytes from the most significant one", () => {
       expect(byteOf(a, position)).toBe(
         Number.parseInt(hexOf(a).slice(2 * position, 2 * position + 2), 16),
       );
-      expect(hexOf(truncated(a, bytes))).toBe(
+      expect(hexOf(truncateId(a, bytes))).toBe(
         hexOf(a)
           .slice(0, 2 * bytes)
           .padEnd(16, "0"),
       );
-      const built = truncated(a, position);
-      expect(withByte(built, position, byteOf(a, position))).toEqual(truncated(a, position + 1));
-      expect(sharedBytes(truncated(a, bytes), a)).toBeGreaterThanOrEqual(bytes);
+      const built = truncateId(a, position);
+      expect(withByte(built, position, byteOf(a, position))).toEqual(truncateId(a, position + 1));
+      expect(sharedBytes(truncateId(a, bytes), a)).toBeGreaterThanOrEqual(bytes);
       const shared = sharedBytes(a, b);
       expect(hexOf(a).slice(0, 2 * shared)).toBe(hexOf(b).slice(0, 2 * shared));
       expect(shared === 8 || byteOf(a, shared) !== byteOf(b, shared)).toBe(true);
@@ -70,8 +70,8 @@ test("orders ids, and counts bytes from the most significant one", () => {
   );
 });
 
-describe("ids of a range", () => {
-  test("are read as they were written, whatever bytes they share", () => {
+describe("ID list encoding", () => {
+  test("round-trips IDs for any shared prefix length", () => {
     fc.assert(
       fc.property(anyRange.chain(anyIdsOf), ({ range, ids }) => {
         const writer = new ByteWriter();
@@ -84,7 +84,7 @@ describe("ids of a range", () => {
     );
   });
 
-  test("take no more bytes than tell them apart", () => {
+  test("omits the prefix shared by the range", () => {
     const writer = new ByteWriter();
     const range = { from: { high: 0x12345600, low: 0 }, to: { high: 0x12345700, low: 0 } };
     writeIds(writer, range, [{ high: 0x12345678, low: 9 }]);
@@ -92,11 +92,11 @@ describe("ids of a range", () => {
   });
 
   test.each([
-    ["twice", [5, 5]],
+    ["duplicated", [5, 5]],
     ["descending", [6, 5]],
     ["below the range", [3]],
     ["above the range", [10]],
-  ])("are refused when they come %s", (_, lows) => {
+  ])("rejects IDs that are %s", (_, lows) => {
     const range = { from: { high: 0, low: 4 }, to: { high: 0, low: 10 } };
     const writer = new ByteWriter().number(lows.length);
     for (const low of lows) writer.fixed(low, 1);

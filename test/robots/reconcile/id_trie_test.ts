@@ -1,5 +1,5 @@
 /**
- * The tree of ids, held against a sorted list of them.
+ * Tests IdTrie against a sorted list as the reference model.
  *
  * @module
  */
@@ -12,13 +12,13 @@ import { EMPTY_HASH, hashOf, hashOfAll, IdTrie } from "../../../robots/reconcile
 import { Reconcilable } from "../../../robots/reconcile/reconcilable.ts";
 import { Highest } from "../../support/highest.ts";
 
-/** All ids of a state, ascending: what the tree must know. */
+/** Returns the sorted IDs of a state. */
 function idsOf(set: Highest): EntryId[] {
   return [...set.keys()].map((key) => entryId(set.entry(key)!)).sort(compareIds);
 }
 
-/** What the tree says of `range`, in the words of {@linkcode expected}. */
-function said(trie: IdTrie, index: Reconcilable["index"], range: IdRange) {
+/** Queries the trie for `range`, in the same format as {@linkcode expected}. */
+function queryTrie(trie: IdTrie, index: Reconcilable["index"], range: IdRange) {
   const within = [...trie.within(range)];
   for (const { id, slot } of within) {
     expect({ high: index.high[slot], low: index.low[slot] }).toEqual(id);
@@ -33,7 +33,7 @@ function expected(ids: readonly EntryId[], { from, to }: IdRange) {
   return { sum, ids: inside, rank: ids.filter((id) => compareIds(id, from) < 0).length };
 }
 
-/** Bounds as conversations ask for them: ids that are there, their neighbours, and anything else. */
+/** Generates range bounds: random IDs, node boundaries, the extremes, and indexes of stored IDs. */
 const anyBound = fc.oneof(
   fc.record({ high: fc.nat(2 ** 32 - 1), low: fc.nat(2 ** 32 - 1) }),
   fc.record({ high: fc.nat(15).map((digit) => digit * 2 ** 28), low: fc.constant(0) }),
@@ -46,7 +46,7 @@ function boundOf(bound: EntryId | number, ids: readonly EntryId[]): EntryId {
   return ids.length === 0 ? START : ids[bound % ids.length]!;
 }
 
-test("tells of any range what a sorted list does, after any changes", () => {
+test("answers range queries like a sorted list after random changes", () => {
   const anyChange = fc.tuple(fc.nat(300), fc.nat(3), fc.boolean());
   const anyRange = fc.tuple(anyBound, anyBound);
   fc.assert(
@@ -64,12 +64,12 @@ test("tells of any range what a sorted list does, after any changes", () => {
           else set.forget(`${key}`);
         }
         const ids = idsOf(set);
-        const anew = new IdTrie(state.index);
+        const rebuilt = new IdTrie(state.index);
         for (const [a, b] of ranges) {
           const bounds = [boundOf(a, ids), boundOf(b, ids)].sort(compareIds);
           const range = { from: bounds[0]!, to: bounds[1]! };
-          expect(said(trie, state.index, range)).toEqual(expected(ids, range));
-          expect(said(anew, state.index, range)).toEqual(expected(ids, range));
+          expect(queryTrie(trie, state.index, range)).toEqual(expected(ids, range));
+          expect(queryTrie(rebuilt, state.index, range)).toEqual(expected(ids, range));
         }
         expect(ids.map((_, rank) => trie.at(rank))).toEqual(ids);
         expect(hashOf(trie.sum(ALL))).toEqual(hashOfAll(state.index));
@@ -78,8 +78,8 @@ test("tells of any range what a sorted list does, after any changes", () => {
   );
 });
 
-describe("depth", () => {
-  const MOST = 10_000;
+describe("IdTrie depth", () => {
+  const ID_COUNT = 10_000;
   const set = new Highest();
   const state = new Reconcilable(set);
   const { trie } = state;
@@ -87,19 +87,19 @@ describe("depth", () => {
 
   function check(): void {
     const ids = idsOf(set);
-    expect(said(trie, state.index, ALL).ids).toEqual(ids);
+    expect(queryTrie(trie, state.index, ALL).ids).toEqual(ids);
     for (let times = 0; times < 20; times++) {
       const bounds = [0, 0].map(() => ({ high: Math.floor(random() * 2 ** 32), low: 0 }));
       const [from, to] = bounds.sort(compareIds) as [EntryId, EntryId];
-      expect(said(trie, state.index, { from, to })).toEqual(expected(ids, { from, to }));
+      expect(queryTrie(trie, state.index, { from, to })).toEqual(expected(ids, { from, to }));
       const rank = Math.floor(random() * ids.length);
       if (ids.length > 0) expect(trie.at(rank)).toEqual(ids[rank]);
     }
   }
 
-  test("grows with the number of ids", () => {
+  test("increases the depth as IDs are added", () => {
     const depths = [trie.depth];
-    for (let i = 0; i < MOST; i++) {
+    for (let i = 0; i < ID_COUNT; i++) {
       set.raise(`${i}`);
       if (trie.depth === depths.at(-1)) continue;
       depths.push(trie.depth);
@@ -109,13 +109,13 @@ describe("depth", () => {
     expect(depths).toEqual([0, 1, 2, 3]);
   });
 
-  test("is the same when the tree is made at once", () => {
+  test("reaches the same depth when built in bulk", () => {
     expect(new IdTrie(state.index).depth).toBe(trie.depth);
   });
 
-  test("shrinks again, but not at the next change", () => {
+  test("decreases the depth with hysteresis as IDs are removed", () => {
     const sizes = [];
-    for (let i = MOST - 1; i >= 0; i--) {
+    for (let i = ID_COUNT - 1; i >= 0; i--) {
       const { depth } = trie;
       set.forget(`${i}`);
       if (trie.depth === depth) continue;
@@ -128,15 +128,15 @@ describe("depth", () => {
   });
 });
 
-describe("hash", () => {
-  test("of nothing is zero, and of nothing else", () => {
+describe("hashOf", () => {
+  test("returns zero only for an empty range", () => {
     expect(hashOf({ count: 0, high: 0, low: 0 })).toEqual(EMPTY_HASH);
     for (let count = 1; count < 1000; count++) {
       expect(hashOf({ count, high: 0, low: 0 })).not.toEqual(EMPTY_HASH);
     }
   });
 
-  test("differs where ids or only their number differ", () => {
+  test("returns different hashes when the XOR or the count differs", () => {
     const anySum = fc.record({
       count: fc.integer({ min: 1, max: 50 }),
       high: fc.oneof(fc.nat(3), fc.integer()),
@@ -150,11 +150,11 @@ describe("hash", () => {
     );
   });
 
-  test("of a whole is not that of its parts joined", () => {
+  test("does not hash a range to the XOR of its subranges' hashes", () => {
     const part = { count: 1, high: 12345, low: 678 };
     const [a, b] = [hashOf(part), hashOf({ count: 1, high: 99, low: 1 })];
-    const whole = hashOf({ count: 2, high: 12345 ^ 99, low: 678 ^ 1 });
-    expect((a.high ^ b.high) >>> 0).not.toBe(whole.high);
-    expect((a.low ^ b.low) >>> 0).not.toBe(whole.low);
+    const combined = hashOf({ count: 2, high: 12345 ^ 99, low: 678 ^ 1 });
+    expect((a.high ^ b.high) >>> 0).not.toBe(combined.high);
+    expect((a.low ^ b.low) >>> 0).not.toBe(combined.low);
   });
 });

@@ -1,5 +1,5 @@
 /**
- * Hash trees, compared from the root down.
+ * Tests the merkle strategy.
  *
  * @module
  */
@@ -10,114 +10,117 @@ import { GSet } from "../../../robots/crdt/g_set.ts";
 import { merkle } from "../../../robots/reconcile/merkle.ts";
 import { Reconcilable } from "../../../robots/reconcile/reconcilable.ts";
 import { type ReceiveResult, STRATEGY_CODES } from "../../../robots/reconcile/strategy.ts";
-import { NARROW, narrowsDown, pairOf, setOf } from "../../support/narrowing.ts";
-import { talk } from "../../support/talk.ts";
+import { NARROW, testRangeHashStrategy, pairOf, setOf } from "../../support/narrowing.ts";
+import { runExchange } from "../../support/sync_exchange.ts";
 
-/** Root, three levels of hashes, ids, want, give. */
-narrowsDown(merkle, 7);
+/** Seven hops: root, three levels of hashes, IDs, request, entries. */
+testRangeHashStrategy(merkle, 7);
 
 const ROOT = 3;
 const HASHES = 4;
 const IDS = 5;
 
-function own(kind: number): ByteWriter {
+function header(kind: number): ByteWriter {
   return new ByteWriter().fixed(STRATEGY_CODES.merkle, 1).fixed(kind, 1);
 }
 
-function holding(names: readonly string[]): Reconcilable {
+function stateOf(names: readonly string[]): Reconcilable {
   const set = new GSet();
   for (const name of names) set.add(name);
   return new Reconcilable(set);
 }
 
-/** The id of an element: its entry is its text. */
+/** Returns the ID of a set element, whose entry is just the encoded string. */
 function idOf(name: string): EntryId {
   return entryId(new ByteWriter().text(name).finish());
 }
 
-/** So many names with ids of a kind. */
+/** Finds `count` names whose IDs satisfy `fits`. */
 function namesWhere(count: number, fits: (id: EntryId) => boolean): string[] {
   const names: string[] = [];
   for (let i = 0; names.length < count; i++) if (fits(idOf(`${i}`))) names.push(`${i}`);
   return names;
 }
 
-function repliesOf(heard: ReceiveResult): readonly Uint8Array[] {
-  if (heard.kind === "refused") throw new Error(heard.reason);
-  return heard.replies;
+function repliesOf(result: ReceiveResult): readonly Uint8Array[] {
+  if (result.kind === "refused") throw new Error(result.reason);
+  return result.replies;
 }
 
-/** Appends hashes of 16 children that no node has. */
+/** Appends 16 child hashes that match no real node. */
 function hashes(writer: ByteWriter): ByteWriter {
   return writer.raw(new Uint8Array(16 * 8).fill(7));
 }
 
-test("asks all that differs on a level at once", () => {
+test("batches all differing nodes of a level into one message", () => {
   const [a, b] = pairOf({ both: 3000, a: 30, b: 30 });
   const limits = { messageBytesMax: 128 * 1024, burstMessagesMax: 16 };
-  const once = talk(merkle.createSession(a, limits), merkle.createSession(b, limits));
-  expect(once.messages).toBeLessThanOrEqual(once.legs + 1);
+  const stats = runExchange(merkle.createSession(a, limits), merkle.createSession(b, limits));
+  expect(stats.messages).toBeLessThanOrEqual(stats.hops + 1);
 });
 
-test("asks for all of a node that it has nothing of", () => {
+test("requests a locally empty subtree with an empty ID list", () => {
   const names = namesWhere(2000, () => true);
   const some = names.filter((name) => idOf(name).high >>> 28 !== 0xf);
-  const [a, b] = [holding(some), holding(names)];
+  const [a, b] = [stateOf(some), stateOf(names)];
   const [one, other] = [merkle.createSession(a, NARROW), merkle.createSession(b, NARROW)];
   const [root] = one.begin(0);
   const hashesOfAll = repliesOf(other.receive(root!, 0))[0]!;
-  const wish = repliesOf(one.receive(hashesOfAll, 0));
-  const place = 0xf0;
+  const request = repliesOf(one.receive(hashesOfAll, 0));
+  const prefix = 0xf0;
   const none = 0;
   expect(a.trie.depth).toBe(2);
-  expect(wish.map((message) => [...message])).toEqual([
-    [STRATEGY_CODES.merkle, IDS, 1, place, none],
+  expect(request.map((message) => [...message])).toEqual([
+    [STRATEGY_CODES.merkle, IDS, 1, prefix, none],
   ]);
-  for (const entries of repliesOf(other.receive(wish[0]!, 0))) one.receive(entries, 0);
+  for (const entries of repliesOf(other.receive(request[0]!, 0))) one.receive(entries, 0);
   expect(a.index.digest).toEqual(b.index.digest);
 });
 
-test("finds ids that share many digits, below the depth of the tree", () => {
-  // Whoever writes entries can choose their ids: here more in one bucket than a message can list.
+test("descends below the trie depth for IDs with a long shared prefix", () => {
+  // A writer can craft IDs. These put more in one bucket than a message can list.
   const names = namesWhere(150, ({ high }) => high >>> 24 === 0xab);
-  const [a, b] = [holding(names.slice(0, 100)), holding(names.slice(50))];
-  const once = talk(merkle.createSession(a, NARROW), merkle.createSession(b, NARROW));
-  expect(once.largestBytes).toBeLessThanOrEqual(NARROW.messageBytesMax);
+  const [a, b] = [stateOf(names.slice(0, 100)), stateOf(names.slice(50))];
+  const stats = runExchange(merkle.createSession(a, NARROW), merkle.createSession(b, NARROW));
+  expect(stats.largestBytes).toBeLessThanOrEqual(NARROW.messageBytesMax);
   expect([a.index.count, b.index.count]).toEqual([150, 150]);
   expect(a.trie.depth).toBe(1);
 });
 
-describe("a message is refused", () => {
+describe("merkle message validation", () => {
   test.each([
-    ["with an unknown kind", own(IDS + 1)],
-    ["with half a hash", own(ROOT).fixed(1)],
-    ["with hashes of no node", own(HASHES).fixed(0, 1)],
-    ["with ids of no node", own(IDS).fixed(0, 1)],
-    ["with hashes below the last level", hashes(own(HASHES).fixed(16, 1).raw(new Uint8Array(8)))],
-    ["with ids below the last level", own(IDS).fixed(17, 1).raw(new Uint8Array(9)).number(0)],
-    ["with a digit too many", hashes(own(HASHES).fixed(1, 1).fixed(0x11, 1))],
-    ["with the root twice", hashes(hashes(own(HASHES).fixed(0, 1)))],
-    ["with places that descend", hashes(hashes(own(HASHES).fixed(2, 1).fixed(2, 1)).fixed(1, 1))],
-    ["with half the hashes of a node", own(HASHES).fixed(0, 1).raw(new Uint8Array(64))],
-    ["with ids twice", own(IDS).fixed(0, 1).number(2).fixed(1).fixed(1).fixed(1).fixed(1)],
-  ])("%s", (_, writer) => {
+    ["with an unknown kind", header(IDS + 1)],
+    ["with a truncated hash", header(ROOT).fixed(1)],
+    ["with an empty hash list", header(HASHES).fixed(0, 1)],
+    ["with an empty list of ID nodes", header(IDS).fixed(0, 1)],
+    [
+      "with hashes below the last level",
+      hashes(header(HASHES).fixed(16, 1).raw(new Uint8Array(8))),
+    ],
+    ["with IDs below the last level", header(IDS).fixed(17, 1).raw(new Uint8Array(9)).number(0)],
+    ["with nonzero prefix padding", hashes(header(HASHES).fixed(1, 1).fixed(0x11, 1))],
+    ["with a duplicate root", hashes(hashes(header(HASHES).fixed(0, 1)))],
+    ["with unsorted prefixes", hashes(hashes(header(HASHES).fixed(2, 1).fixed(2, 1)).fixed(1, 1))],
+    ["with only half of a node's child hashes", header(HASHES).fixed(0, 1).raw(new Uint8Array(64))],
+    ["with duplicate IDs", header(IDS).fixed(0, 1).number(2).fixed(1).fixed(1).fixed(1).fixed(1)],
+  ])("rejects a message %s", (_, writer) => {
     const state = setOf(["x", 100]);
-    const heard = merkle.createSession(state, NARROW).receive(writer.finish(), 0);
-    expect(heard).toEqual({ kind: "refused", reason: "malformed" });
+    const result = merkle.createSession(state, NARROW).receive(writer.finish(), 0);
+    expect(result).toEqual({ kind: "refused", reason: "malformed" });
   });
 
-  test("and the same is heard when it is right", () => {
+  test("accepts well-formed root, hash and ID messages", () => {
     const state = setOf(["x", 100]);
-    const right = [
-      own(ROOT).fixed(1).fixed(2),
-      hashes(own(HASHES).fixed(0, 1)),
-      hashes(own(HASHES).fixed(1, 1).fixed(0x10, 1)),
-      hashes(hashes(own(HASHES).fixed(2, 1).fixed(1, 1)).fixed(2, 1)),
-      hashes(own(HASHES).fixed(15, 1).raw(new Uint8Array(8))),
-      own(IDS).fixed(16, 1).raw(new Uint8Array(8)).number(1).fixed(0, 1),
-      own(IDS).fixed(0, 1).number(2).fixed(1).fixed(1).fixed(1).fixed(2),
+    const valid = [
+      header(ROOT).fixed(1).fixed(2),
+      hashes(header(HASHES).fixed(0, 1)),
+      hashes(header(HASHES).fixed(1, 1).fixed(0x10, 1)),
+      hashes(hashes(header(HASHES).fixed(2, 1).fixed(1, 1)).fixed(2, 1)),
+      hashes(header(HASHES).fixed(15, 1).raw(new Uint8Array(8))),
+      header(IDS).fixed(16, 1).raw(new Uint8Array(8)).number(1).fixed(0, 1),
+      header(IDS).fixed(0, 1).number(2).fixed(1).fixed(1).fixed(1).fixed(2),
     ];
-    for (const writer of right) {
+    for (const writer of valid) {
       expect(merkle.createSession(state, NARROW).receive(writer.finish(), 0).kind).toBe("accepted");
     }
   });

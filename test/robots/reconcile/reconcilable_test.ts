@@ -1,7 +1,4 @@
-/**
- * Goal: of the entries of others all come in that can, and only those whose time has come; and none
- * of a message that no honest peer would send.
- */
+/** Tests how Reconcilable.merge handles new, future, malformed and conflicting entries. */
 import { expect, test } from "vitest";
 import { encodeState, type Entries } from "../../../robots/crdt/entries.ts";
 import { EventLog } from "../../../robots/crdt/event_log.ts";
@@ -16,49 +13,49 @@ function entriesOf(state: Entries): Uint8Array[] {
   return [...state.keys()].map((key) => state.entry(key)!);
 }
 
-test("counts what was new", () => {
-  const theirs = new LwwMap("b");
-  theirs.set("x", ONE, 1);
-  theirs.set("y", ONE, 2);
-  const mine = new Reconcilable(new LwwMap("a"));
-  expect(mine.merge(entriesOf(theirs), 10)).toMatchObject({ kind: "merged", items: 2 });
-  expect(mine.merge(entriesOf(theirs), 10)).toMatchObject({ kind: "merged", items: 0 });
-  expect(encodeState(mine.entries)).toEqual(encodeState(theirs));
+test("reports the number of new entries", () => {
+  const remote = new LwwMap("b");
+  remote.set("x", ONE, 1);
+  remote.set("y", ONE, 2);
+  const local = new Reconcilable(new LwwMap("a"));
+  expect(local.merge(entriesOf(remote), 10)).toMatchObject({ kind: "merged", items: 2 });
+  expect(local.merge(entriesOf(remote), 10)).toMatchObject({ kind: "merged", items: 0 });
+  expect(encodeState(local.entries)).toEqual(encodeState(remote));
 });
 
-test("leaves out what nobody can have written yet until its time comes", () => {
-  const theirs = new LwwMap("b");
-  theirs.set("now", ONE, 1000);
+test("skips an entry with a future timestamp until local time catches up", () => {
+  const remote = new LwwMap("b");
+  remote.set("now", ONE, 1000);
   const stamp = { era: 1001 + FUTURE_MS_MAX, wallMs: 0, counter: 0, node: "b" };
-  theirs.join(lwwEntry("soon", stamp), 1001);
-  const mine = new Reconcilable(new LwwMap("a"));
-  expect(mine.merge(entriesOf(theirs), 1000)).toMatchObject({ items: 1, ahead: 1 });
-  expect([...mine.entries.keys()]).toEqual(["now"]);
-  expect(mine.merge(entriesOf(theirs), 1001)).toMatchObject({ items: 1, ahead: 0 });
+  remote.join(lwwEntry("soon", stamp), 1001);
+  const local = new Reconcilable(new LwwMap("a"));
+  expect(local.merge(entriesOf(remote), 1000)).toMatchObject({ items: 1, ahead: 1 });
+  expect([...local.entries.keys()]).toEqual(["now"]);
+  expect(local.merge(entriesOf(remote), 1001)).toMatchObject({ items: 1, ahead: 0 });
 });
 
 test.each([
-  ["bytes that are no entry", (entries: Uint8Array[]) => [...entries, ONE]],
-  ["one entry twice", (entries: Uint8Array[]) => [...entries, entries[0]!] as Uint8Array[]],
-])("refuses everything for %s", (_words, spoil) => {
-  const theirs = new LwwMap("b");
-  theirs.set("x", ONE, 1);
-  const mine = new Reconcilable(new LwwMap("a"));
-  expect(mine.merge(spoil(entriesOf(theirs)), 10)).toEqual({ kind: "malformed" });
-  expect(mine.entries.size).toBe(0);
+  ["a malformed entry", (entries: Uint8Array[]) => [...entries, ONE]],
+  ["a duplicate entry", (entries: Uint8Array[]) => [...entries, entries[0]!] as Uint8Array[]],
+])("rejects the entire batch if it contains %s", (_label, corrupt) => {
+  const remote = new LwwMap("b");
+  remote.set("x", ONE, 1);
+  const local = new Reconcilable(new LwwMap("a"));
+  expect(local.merge(corrupt(entriesOf(remote)), 10)).toEqual({ kind: "malformed" });
+  expect(local.entries.size).toBe(0);
 });
 
-test("leaves out an entry that contradicts what is known, and takes in its neighbours", () => {
-  const [honest, liar] = [new EventLog("b"), new EventLog("b")];
+test("skips a conflicting entry and merges the rest", () => {
+  const [honest, faulty] = [new EventLog("b"), new EventLog("b")];
   honest.append(ONE);
-  liar.append(new Uint8Array([2]));
-  liar.append(new Uint8Array([3]));
-  const mine = new Reconcilable(new EventLog("a"));
-  mine.merge(entriesOf(honest), 0);
-  const [known] = entriesOf(mine.entries);
-  expect(mine.merge(entriesOf(liar), 0)).toMatchObject({ items: 1, contradictions: 1 });
-  expect(entriesOf(mine.entries)[0]).toEqual(known);
-  const before = encodeState(mine.entries);
-  expect(mine.merge(entriesOf(liar), 0)).toMatchObject({ items: 0, contradictions: 1 });
-  expect(encodeState(mine.entries)).toEqual(before);
+  faulty.append(new Uint8Array([2]));
+  faulty.append(new Uint8Array([3]));
+  const local = new Reconcilable(new EventLog("a"));
+  local.merge(entriesOf(honest), 0);
+  const [known] = entriesOf(local.entries);
+  expect(local.merge(entriesOf(faulty), 0)).toMatchObject({ items: 1, contradictions: 1 });
+  expect(entriesOf(local.entries)[0]).toEqual(known);
+  const before = encodeState(local.entries);
+  expect(local.merge(entriesOf(faulty), 0)).toMatchObject({ items: 0, contradictions: 1 });
+  expect(encodeState(local.entries)).toEqual(before);
 });

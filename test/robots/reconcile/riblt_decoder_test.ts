@@ -1,5 +1,5 @@
 /**
- * What differs, found from symbols.
+ * Tests the RIBLT peeling decoder.
  *
  * @module
  */
@@ -28,42 +28,45 @@ function readerOf(state: Reconcilable, from: number, to: number): ByteReader {
   return new ByteReader(writer.finish());
 }
 
-function add(decoder: RibltDecoder, theirs: Reconcilable, from: number, to: number): void {
-  expect(decoder.read(readerOf(theirs, from, to), { from, to })).toBe(true);
+function add(decoder: RibltDecoder, remote: Reconcilable, from: number, to: number): void {
+  expect(decoder.read(readerOf(remote, from, to), { from, to })).toBe(true);
 }
 
-/** The difference as elements. */
-function elementsOf(mine: Reconcilable, theirs: Reconcilable, { give, want }: Difference) {
+/** Resolves a decoded difference to set elements. */
+function elementsOf(local: Reconcilable, remote: Reconcilable, { toSend, toRequest }: Difference) {
   return {
-    give: give.map((slot) => mine.index.keyAt(slot)!).sort(),
-    want: want
-      .flatMap((low) => theirs.index.findByLow(low).map((slot) => theirs.index.keyAt(slot)!))
+    toSend: toSend.map((slot) => local.index.keyAt(slot)!).sort(),
+    toRequest: toRequest
+      .flatMap((low) => remote.index.findByLow(low).map((slot) => remote.index.keyAt(slot)!))
       .sort(),
   };
 }
 
-function only(these: readonly number[], those: readonly number[]): string[] {
-  return these
-    .filter((element) => !those.includes(element))
+function subtract(from: readonly number[], excluded: readonly number[]): string[] {
+  return from
+    .filter((element) => !excluded.includes(element))
     .map(String)
     .sort();
 }
 
 const anySet = fc.uniqueArray(fc.nat(80), { maxLength: 60 });
 
-test("finds exactly what differs, from symbols in any order, doubled or left out", () => {
+test("decodes the exact difference from reordered, duplicated and partly missing symbols", () => {
   const anyPieces = fc.infiniteStream(fc.nat(399));
   fc.assert(
     fc.property(anySet, anySet, anyPieces, (a, b, pieces) => {
-      const [mine, theirs] = [stateOf(a), stateOf(b)];
-      const decoder = decoderOf(theirs);
+      const [local, remote] = [stateOf(a), stateOf(b)];
+      const decoder = decoderOf(remote);
       let difference: Difference | undefined;
       for (let piece = 0; piece < 3000 && difference === undefined; piece++) {
         const from = pieces.next().value!;
-        add(decoder, theirs, from, from + 3);
-        difference = decoder.decode(mine.symbols, mine.index);
+        add(decoder, remote, from, from + 3);
+        difference = decoder.decode(local.symbols, local.index);
       }
-      expect(elementsOf(mine, theirs, difference!)).toEqual({ give: only(a, b), want: only(b, a) });
+      expect(elementsOf(local, remote, difference!)).toEqual({
+        toSend: subtract(a, b),
+        toRequest: subtract(b, a),
+      });
     }),
   );
 });
@@ -77,87 +80,87 @@ test.each([
   for (let seed = 0; seed < 10_000 / differences && seed < 50; seed++) {
     const names = Array.from({ length: differences }, (_, i) => `${seed}:${i}`);
     const half = differences / 2;
-    const mine = stateOf([...names.slice(0, half), "both"]);
-    const theirs = stateOf([...names.slice(half), "both"]);
-    const decoder = decoderOf(theirs);
-    add(decoder, theirs, 0, Math.floor(differences * symbolsEach));
-    const difference = decoder.decode(mine.symbols, mine.index);
-    expect([difference?.give.length, difference?.want.length]).toEqual([half, half]);
+    const local = stateOf([...names.slice(0, half), "both"]);
+    const remote = stateOf([...names.slice(half), "both"]);
+    const decoder = decoderOf(remote);
+    add(decoder, remote, 0, Math.floor(differences * symbolsEach));
+    const difference = decoder.decode(local.symbols, local.index);
+    expect([difference?.toSend.length, difference?.toRequest.length]).toEqual([half, half]);
   }
 });
 
-test("too few symbols tell nothing, and what is missing is known", () => {
-  const [mine, theirs] = [stateOf([]), stateOf([1, 2, 3, 4, 5, 6, 7, 8])];
-  const decoder = decoderOf(theirs);
-  add(decoder, theirs, 3, 5);
-  add(decoder, theirs, 8, 9);
-  add(decoder, theirs, 4, 5);
+test("fails to decode with too few symbols and reports the gaps", () => {
+  const [local, remote] = [stateOf([]), stateOf([1, 2, 3, 4, 5, 6, 7, 8])];
+  const decoder = decoderOf(remote);
+  add(decoder, remote, 3, 5);
+  add(decoder, remote, 8, 9);
+  add(decoder, remote, 4, 5);
   expect(decoder.gaps(16)).toEqual([
     { from: 0, to: 3 },
     { from: 5, to: 8 },
   ]);
   expect(decoder.gaps(1)).toEqual([{ from: 0, to: 3 }]);
-  expect([decoder.end, decoder.held, decoder.untried]).toEqual([9, 3, 3]);
-  expect(decoder.decode(mine.symbols, mine.index)).toBe(undefined);
-  expect([decoder.end, decoder.held, decoder.untried]).toEqual([9, 3, 0]);
+  expect([decoder.end, decoder.received, decoder.untried]).toEqual([9, 3, 3]);
+  expect(decoder.decode(local.symbols, local.index)).toBe(undefined);
+  expect([decoder.end, decoder.received, decoder.untried]).toEqual([9, 3, 0]);
 });
 
-test("symbols that contradict the digest are refused", () => {
-  const [theirs, other] = [stateOf([1, 2]), stateOf([1, 3])];
-  expect(decoderOf(theirs).read(readerOf(other, 0, 5), { from: 0, to: 5 })).toBe(false);
+test("rejects symbols that do not match the digest", () => {
+  const [remote, other] = [stateOf([1, 2]), stateOf([1, 3])];
+  expect(decoderOf(remote).read(readerOf(other, 0, 5), { from: 0, to: 5 })).toBe(false);
 });
 
-test("ids that look like a third one when mixed are found all the same", () => {
+test("decodes two IDs whose XOR passes the checksum as a false third ID", () => {
   const all = stateOf(Array.from({ length: 600 }, (_, i) => i));
   const { high, low, slotsEnd } = all.index;
-  const alike: [string, string][] = [];
+  const collisions: [string, string][] = [];
   for (let a = 0; a < slotsEnd; a++) {
     const sum = checksum(high[a]!, low[a]!);
     for (let b = 0; b < a; b++) {
       if (checksum(high[a]! ^ high[b]!, low[a]! ^ low[b]!) !== (sum ^ checksum(high[b]!, low[b]!)))
         continue;
-      alike.push([all.index.keyAt(a)!, all.index.keyAt(b)!]);
+      collisions.push([all.index.keyAt(a)!, all.index.keyAt(b)!]);
     }
   }
-  expect(alike.length).toBeGreaterThan(0);
-  const mine = stateOf([]);
-  for (const pair of alike) {
-    const theirs = stateOf(pair);
-    const decoder = decoderOf(theirs);
-    add(decoder, theirs, 0, 20);
-    const difference = decoder.decode(mine.symbols, mine.index)!;
-    // The third one was found twice, and is asked for in vain.
-    expect(difference.want.length).toBe(4);
-    expect(elementsOf(mine, theirs, difference).want).toEqual(pair.toSorted());
+  expect(collisions.length).toBeGreaterThan(0);
+  const local = stateOf([]);
+  for (const pair of collisions) {
+    const remote = stateOf(pair);
+    const decoder = decoderOf(remote);
+    add(decoder, remote, 0, 20);
+    const difference = decoder.decode(local.symbols, local.index)!;
+    // The false ID is decoded twice, adding two requests that match no entry.
+    expect(difference.toRequest.length).toBe(4);
+    expect(elementsOf(local, remote, difference).toRequest).toEqual(pair.toSorted());
   }
 });
 
-test("symbols of an enemy come to an end", () => {
-  const mine = stateOf([]);
-  const theirs = stateOf(["x"]);
-  // Taken out of the symbols that it is not in, the id is found there again and again.
-  const { high, low } = theirs.index;
+test("terminates on adversarial symbols", () => {
+  const local = stateOf([]);
+  const remote = stateOf(["x"]);
+  // Removing the ID from symbols that lack it inserts it there, so it is rediscovered in a loop.
+  const { high, low } = remote.index;
   const indexes = [1, 2, 3, 4, 5, 6, 7, 8].filter((i) => isMapped(high[0]!, low[0]!, i));
   expect(indexes.length).toBeGreaterThan(0);
   for (const index of indexes) {
-    const decoder = decoderOf(theirs);
+    const decoder = decoderOf(remote);
     const bytes = new Uint8Array(500 * SYMBOL_BYTES);
-    bytes.set(readerOf(theirs, index, index + 1).raw(SYMBOL_BYTES), index * SYMBOL_BYTES);
-    bytes.set(readerOf(theirs, 0, 1).raw(SYMBOL_BYTES), 0);
+    bytes.set(readerOf(remote, index, index + 1).raw(SYMBOL_BYTES), index * SYMBOL_BYTES);
+    bytes.set(readerOf(remote, 0, 1).raw(SYMBOL_BYTES), 0);
     expect(decoder.read(new ByteReader(bytes), { from: 0, to: 500 })).toBe(true);
-    expect(decoder.decode(mine.symbols, mine.index)).toBe(undefined);
+    expect(decoder.decode(local.symbols, local.index)).toBe(undefined);
   }
 });
 
-test("noise is no difference", () => {
-  const mine = stateOf([1, 2, 3]);
+test("does not decode a difference from random bytes", () => {
+  const local = stateOf([1, 2, 3]);
   fc.assert(
     fc.property(fc.uint8Array({ minLength: 1, maxLength: 400 }), fc.boolean(), (noise, first) => {
       const to = Math.floor(noise.length / SYMBOL_BYTES) + 1;
       const decoder = new RibltDecoder({ high: 1, low: 2 }, 3);
       const agrees = decoder.read(new ByteReader(noise), { from: first ? 0 : 1, to });
-      expect(decoder.decode(mine.symbols, mine.index)).toBe(undefined);
-      expect(decoder.held).toBe(agrees ? to - (first ? 0 : 1) : 0);
+      expect(decoder.decode(local.symbols, local.index)).toBe(undefined);
+      expect(decoder.received).toBe(agrees ? to - (first ? 0 : 1) : 0);
     }),
   );
 });

@@ -1,5 +1,6 @@
 /**
- * Peers that say what no peer would: every conversation ends, memory is bounded, the state unchanged.
+ * Tests that RIBLT sessions terminate, bound their memory and preserve their state when a peer is
+ * malicious.
  *
  * @module
  */
@@ -15,8 +16,8 @@ import {
   STRATEGY_CODES,
 } from "../../../robots/reconcile/strategy.ts";
 import { ENTRIES, OWN_KINDS } from "../../../robots/reconcile/entry_transfer.ts";
-import { named, Place, places } from "../../support/places.ts";
-import { talk } from "../../support/talk.ts";
+import { numberedStrings, RibltPeer, createPeerPair } from "../../support/riblt_peers.ts";
+import { runExchange } from "../../support/sync_exchange.ts";
 
 const SMALL: Limits = { messageBytesMax: MESSAGE_BYTES_MIN, burstMessagesMax: 4 };
 
@@ -24,23 +25,23 @@ const OPEN = OWN_KINDS;
 const MORE = OWN_KINDS + 1;
 const SYMBOLS = OWN_KINDS + 2;
 
-interface Claim {
+interface SymbolsFields {
   readonly digest?: { high: number; low: number };
   readonly count?: number;
   readonly from?: number;
-  readonly aim?: number;
+  readonly needed?: number;
   readonly following?: number;
   readonly symbols?: number;
 }
 
 const DIGEST = { high: 7, low: 9 };
 
-/** A message of symbols of noise; symbol 0 agrees with the digest. */
-function symbolsMessage(claim: Claim = {}): Uint8Array {
-  const { digest = DIGEST, count = 5, from = 0, aim = 9, following = 0, symbols = 9 } = claim;
+/** Builds a message of garbage symbols in which symbol 0 matches the digest. */
+function symbolsMessage(fields: SymbolsFields = {}): Uint8Array {
+  const { digest = DIGEST, count = 5, from = 0, needed = 9, following = 0, symbols = 9 } = fields;
   const writer = new ByteWriter().fixed(STRATEGY_CODES.riblt, 1).fixed(SYMBOLS, 1);
   writeId(writer, digest);
-  writer.number(count).number(from).number(aim).number(following);
+  writer.number(count).number(from).number(needed).number(following);
   for (let i = from; i < from + symbols; i++) {
     if (i === 0) writeId(writer, digest);
     else writer.fixed(i * 0x9e3779b1).fixed(i * 0x85ebca6b);
@@ -49,167 +50,176 @@ function symbolsMessage(claim: Claim = {}): Uint8Array {
   return writer.finish();
 }
 
-function moreMessage(place: Place, count: number, aim: number, ...ranges: number[]): Uint8Array {
+function moreMessage(
+  peer: RibltPeer,
+  count: number,
+  needed: number,
+  ...ranges: number[]
+): Uint8Array {
   const writer = new ByteWriter().fixed(STRATEGY_CODES.riblt, 1).fixed(MORE, 1).number(count);
-  writeId(writer, place.state.index.digest);
-  writer.number(aim);
+  writeId(writer, peer.state.index.digest);
+  writer.number(needed);
   for (const number of ranges) writer.number(number);
   return writer.finish();
 }
 
-test("noise changes nothing and is never thrown about", () => {
-  const place = new Place(named("x", 40));
-  const { digest } = place.state.index;
+test("random messages neither throw nor change the state", () => {
+  const peer = new RibltPeer(numberedStrings("x", 40));
+  const { digest } = peer.state.index;
   const anyMessage = fc
     .tuple(fc.integer({ min: OPEN, max: 9 }), fc.uint8Array({ maxLength: 200 }))
     .map(([kind, rest]) => Uint8Array.of(STRATEGY_CODES.riblt, kind, ...rest));
   fc.assert(
     fc.property(fc.oneof(anyMessage, fc.uint8Array()), fc.boolean(), (message, first) => {
-      if (first) place.side.begin(0);
-      const heard = place.side.receive(message, 0);
-      if (heard.kind === "accepted") expect(heard.items).toBe(0);
+      if (first) peer.session.begin(0);
+      const result = peer.session.receive(message, 0);
+      if (result.kind === "accepted") expect(result.items).toBe(0);
     }),
     { numRuns: 2000 },
   );
-  expect(place.state.index.digest).toEqual(digest);
+  expect(peer.state.index.digest).toEqual(digest);
 });
 
-test("one byte changed, or cut off, never makes a state that nobody had", () => {
+test("recovers from a corrupted or truncated message without inventing entries", () => {
   fc.assert(
     fc.property(fc.nat(), fc.nat(), fc.integer({ min: 1, max: 255 }), (when, where, change) => {
-      const [a, b] = places(30, 20, 20);
+      const [a, b] = createPeerPair(30, 20, 20);
       let messages = 0;
-      const bent = (side: SyncSession): SyncSession => ({
-        begin: (nowMs) => side.begin(nowMs),
+      const withCorruption = (session: SyncSession): SyncSession => ({
+        begin: (nowMs) => session.begin(nowMs),
         receive: (message, nowMs) => {
           if (messages++ !== when % 5 || message[1] === ENTRIES)
-            return side.receive(message, nowMs);
+            return session.receive(message, nowMs);
           const changed = message.slice(0, change < 32 ? message.length - change : undefined);
           if (changed.length > 0) changed[where % changed.length]! ^= change;
-          return side.receive(changed, nowMs);
+          return session.receive(changed, nowMs);
         },
       });
-      talk(bent(a.side), bent(b.side));
-      const known = new Set([...named("both", 30), ...named("a", 20), ...named("b", 20)]);
-      for (const place of [a, b]) {
-        for (const element of place.set.elements()) expect(known.has(element)).toBe(true);
+      runExchange(withCorruption(a.session), withCorruption(b.session));
+      const known = new Set([
+        ...numberedStrings("both", 30),
+        ...numberedStrings("a", 20),
+        ...numberedStrings("b", 20),
+      ]);
+      for (const peer of [a, b]) {
+        for (const element of peer.set.elements()) expect(known.has(element)).toBe(true);
       }
-      for (let round = 0; round < 4; round++) talk(a.side, b.side);
-      expect(a.holdsSameAs(b)).toBe(true);
+      for (let round = 0; round < 4; round++) runExchange(a.session, b.session);
+      expect(a.hasSameEntries(b)).toBe(true);
     }),
     { numRuns: 200 },
   );
 });
 
-test("symbols that nobody asked for are not kept", () => {
-  const place = new Place(["x"]);
-  expect(place.side.receive(symbolsMessage(), 0)).toEqual({
+test("discards unsolicited symbols", () => {
+  const peer = new RibltPeer(["x"]);
+  expect(peer.session.receive(symbolsMessage(), 0)).toEqual({
     kind: "accepted",
     replies: [],
     items: 0,
   });
-  expect(place.side.begin(0)[0]![1]).toBe(OPEN);
+  expect(peer.session.begin(0)[0]![1]).toBe(OPEN);
 });
 
-test.each<[string, Claim]>([
-  ["an index beyond what a burst could reach", { from: 200_000, count: 1e9 }],
-  ["an index beyond all entries", { from: 1100, symbols: 200 }],
-  ["an index beyond all symbols", { from: SYMBOLS_MAX, count: 1e12 }],
-  ["an index beyond all numbers", { from: 2 ** 53 - 5, symbols: 1 }],
-])("refuses %s", (_, claim) => {
-  const place = new Place(["x"]);
-  place.side.begin(0);
-  const bytes = symbolsMessage({ ...claim, symbols: claim.symbols ?? 2 });
-  expect(place.side.receive(bytes, 0)).toEqual({ kind: "refused", reason: "contradictory" });
+test.each<[string, SymbolsFields]>([
+  ["a symbol index more than one burst ahead", { from: 200_000, count: 1e9 }],
+  ["a symbol index too high for the entry counts", { from: 1100, symbols: 200 }],
+  ["a symbol index above SYMBOLS_MAX", { from: SYMBOLS_MAX, count: 1e12 }],
+  ["a symbol index near the safe integer limit", { from: 2 ** 53 - 5, symbols: 1 }],
+])("rejects %s", (_, fields) => {
+  const peer = new RibltPeer(["x"]);
+  peer.session.begin(0);
+  const bytes = symbolsMessage({ ...fields, symbols: fields.symbols ?? 2 });
+  expect(peer.session.receive(bytes, 0)).toEqual({ kind: "refused", reason: "contradictory" });
 });
 
-test("refuses a state that changes its size and keeps its digest", () => {
-  const place = new Place(["x"]);
-  place.side.begin(0);
-  expect(place.side.receive(symbolsMessage({ following: 1 }), 0).kind).toBe("accepted");
+test("rejects symbols with the same digest but a different entry count", () => {
+  const peer = new RibltPeer(["x"]);
+  peer.session.begin(0);
+  expect(peer.session.receive(symbolsMessage({ following: 1 }), 0).kind).toBe("accepted");
   const bytes = symbolsMessage({ count: 6, from: 9 });
-  expect(place.side.receive(bytes, 0)).toEqual({ kind: "refused", reason: "contradictory" });
+  expect(peer.session.receive(bytes, 0)).toEqual({ kind: "refused", reason: "contradictory" });
 });
 
-test("symbols without an end are asked for only up to what entries could need", () => {
-  const place = new Place(named("x", 100));
-  const digest = place.state.index.digest;
-  let [request] = place.side.begin(0);
-  const most = 2 * (100 + 5) + 1024;
-  let asked = 0;
+test("stops requesting undecodable symbols at the limit for the entry counts", () => {
+  const peer = new RibltPeer(numberedStrings("x", 100));
+  const digest = peer.state.index.digest;
+  let [request] = peer.session.begin(0);
+  const limit = 2 * (100 + 5) + 1024;
+  let requested = 0;
   let from = 0;
   for (let round = 0; request !== undefined; round++) {
-    expect(from).toBeLessThan(most);
-    const symbols = Math.min(9, most - from);
-    const heard = place.side.receive(symbolsMessage({ from, symbols }), 0);
+    expect(from).toBeLessThan(limit);
+    const symbols = Math.min(9, limit - from);
+    const result = peer.session.receive(symbolsMessage({ from, symbols }), 0);
     from += symbols;
-    if (heard.kind === "refused") {
-      expect(heard.reason).toBe("contradictory");
+    if (result.kind === "refused") {
+      expect(result.reason).toBe("contradictory");
       break;
     }
-    request = heard.replies[0]!;
+    request = result.replies[0]!;
     const reader = new ByteReader(request);
     reader.raw(2);
     reader.number();
     reader.raw(8);
-    asked = Math.max(asked, reader.number());
+    requested = Math.max(requested, reader.number());
   }
-  expect([asked, from]).toEqual([most, most]);
-  expect(place.state.symbols.end).toBeLessThanOrEqual(1.125 * most);
-  expect(place.state.index.digest).toEqual(digest);
-  // And all of it is forgotten.
-  expect(place.side.begin(0)[0]![1]).toBe(OPEN);
+  expect([requested, from]).toEqual([limit, limit]);
+  expect(peer.state.symbols.end).toBeLessThanOrEqual(1.125 * limit);
+  expect(peer.state.index.digest).toEqual(digest);
+  // The decoder is discarded.
+  expect(peer.session.begin(0)[0]![1]).toBe(OPEN);
 });
 
-test("the same for symbols of which more are always said to follow", () => {
-  const place = new Place(["x"]);
-  place.side.begin(0);
-  const most = 2 * (1 + 5) + 1024;
-  const hear = (from: number, symbols: number) =>
-    place.side.receive(symbolsMessage({ from, symbols, following: 1 }), 0).kind;
-  expect(hear(0, most)).toBe("accepted");
-  expect(place.side.begin(0)[0]![1]).toBe(OPEN);
-  expect([hear(0, most), hear(most, 1)]).toEqual(["accepted", "refused"]);
+test("enforces the symbol limit on a burst that never ends", () => {
+  const peer = new RibltPeer(["x"]);
+  peer.session.begin(0);
+  const limit = 2 * (1 + 5) + 1024;
+  const deliver = (from: number, symbols: number) =>
+    peer.session.receive(symbolsMessage({ from, symbols, following: 1 }), 0).kind;
+  expect(deliver(0, limit)).toBe("accepted");
+  expect(peer.session.begin(0)[0]![1]).toBe(OPEN);
+  expect([deliver(0, limit), deliver(limit, 1)]).toEqual(["accepted", "refused"]);
 });
 
-test("answers to requests are bounded, whatever is asked for", () => {
-  const place = new Place(named("x", 100), SMALL);
-  const answer = (bytes: Uint8Array) => place.side.receive(bytes, 0);
+test("bounds the response to any symbol request", () => {
+  const peer = new RibltPeer(numberedStrings("x", 100), SMALL);
+  const respond = (bytes: Uint8Array) => peer.session.receive(bytes, 0);
   const far = 2 * (100 + 5) + 1024;
-  const good = answer(moreMessage(place, 5, far, 0, far));
+  const good = respond(moreMessage(peer, 5, far, 0, far));
   expect(good.kind === "accepted" && good.replies.length).toBe(SMALL.burstMessagesMax);
   const refusals = [
-    moreMessage(place, 5, far + 1, 0, 1),
-    moreMessage(place, 5, far, far, 1),
-    moreMessage(place, 2 ** 53 - 1, SYMBOLS_MAX + 1, 0, 1),
-    moreMessage(place, 2 ** 53 - 1, 1, 2 ** 53 - 1, 2 ** 53 - 1),
+    moreMessage(peer, 5, far + 1, 0, 1),
+    moreMessage(peer, 5, far, far, 1),
+    moreMessage(peer, 2 ** 53 - 1, SYMBOLS_MAX + 1, 0, 1),
+    moreMessage(peer, 2 ** 53 - 1, 1, 2 ** 53 - 1, 2 ** 53 - 1),
   ];
   for (const bytes of refusals) {
-    expect(answer(bytes)).toEqual({ kind: "refused", reason: "contradictory" });
+    expect(respond(bytes)).toEqual({ kind: "refused", reason: "contradictory" });
   }
   const malformed = [
-    moreMessage(place, 5, 9),
-    moreMessage(place, 5, 9, 0, 0),
-    moreMessage(place, 5, 9, 0),
-    moreMessage(place, 5, 20, ...Array.from({ length: 17 }, () => [0, 1]).flat()),
+    moreMessage(peer, 5, 9),
+    moreMessage(peer, 5, 9, 0, 0),
+    moreMessage(peer, 5, 9, 0),
+    moreMessage(peer, 5, 20, ...Array.from({ length: 17 }, () => [0, 1]).flat()),
   ];
   for (const bytes of malformed) {
-    expect(answer(bytes)).toEqual({ kind: "refused", reason: "malformed" });
+    expect(respond(bytes)).toEqual({ kind: "refused", reason: "malformed" });
   }
-  expect(place.state.symbols.end).toBeLessThanOrEqual(far);
-  // And when it is asked about another state, it begins at 0 and goes as far.
-  const other = new Place(["y"]);
-  const anew = other.side.receive(moreMessage(place, 5, 2 ** 53 - 1, 0, 1), 0);
-  expect(anew.kind === "accepted" && anew.replies.length).toBe(1);
+  expect(peer.state.symbols.end).toBeLessThanOrEqual(far);
+  // A request for a different digest restarts at symbol 0 under the same limit.
+  const other = new RibltPeer(["y"]);
+  const restarted = other.session.receive(moreMessage(peer, 5, 2 ** 53 - 1, 0, 1), 0);
+  expect(restarted.kind === "accepted" && restarted.replies.length).toBe(1);
   expect(other.state.symbols.end).toBe(2 * (1 + 5) + 1024);
 });
 
-test("what is held beyond all that may be asked for, as entries are gone, is forgotten", () => {
-  const place = new Place(named("x", 100));
-  place.side.begin(0);
+test("discards the decoder when local removals lower the symbol limit below its range", () => {
+  const peer = new RibltPeer(numberedStrings("x", 100));
+  peer.session.begin(0);
   const bytes = symbolsMessage({ from: 1200, symbols: 2, following: 1 });
-  expect(place.side.receive(bytes, 0).kind).toBe("accepted");
-  expect(place.side.begin(0)[0]![1]).toBe(MORE);
-  for (const element of named("x", 100)) place.set.forget(element);
-  expect(place.side.begin(0)[0]![1]).toBe(OPEN);
+  expect(peer.session.receive(bytes, 0).kind).toBe("accepted");
+  expect(peer.session.begin(0)[0]![1]).toBe(MORE);
+  for (const element of numberedStrings("x", 100)) peer.set.prune(element);
+  expect(peer.session.begin(0)[0]![1]).toBe(OPEN);
 });

@@ -1,13 +1,13 @@
 /**
- * Goal: a riblt conversation keeps to its limits and comes to an end, also when answers hold both gifts
- * and wishes, and when the peer changes all the time.
+ * Tests that RIBLT exchanges respect the burst limit and terminate, including with two-sided
+ * differences and a constantly changing peer.
  */
 import { expect, test } from "vitest";
 import { GSet } from "../../../robots/crdt/g_set.ts";
 import { Reconcilable } from "../../../robots/reconcile/reconcilable.ts";
 import { riblt } from "../../../robots/reconcile/riblt.ts";
 import type { Limits, SyncSession } from "../../../robots/reconcile/strategy.ts";
-import { talk } from "../../support/talk.ts";
+import { runExchange } from "../../support/sync_exchange.ts";
 
 function setOf(from: number, to: number): GSet {
   const set = new GSet();
@@ -15,48 +15,49 @@ function setOf(from: number, to: number): GSet {
   return set;
 }
 
-/** `side`, which tells the most messages that it answered one with. */
-function counted(side: SyncSession): SyncSession & { most: number } {
+/** Wraps a session to record its largest burst of replies. */
+function trackBursts(session: SyncSession): SyncSession & { burstMax: number } {
   const watched = {
-    most: 0,
-    begin: (nowMs: number) => side.begin(nowMs),
+    burstMax: 0,
+    begin: (nowMs: number) => session.begin(nowMs),
     receive(message: Uint8Array, nowMs: number) {
-      const heard = side.receive(message, nowMs);
-      if (heard.kind === "accepted") watched.most = Math.max(watched.most, heard.replies.length);
-      return heard;
+      const result = session.receive(message, nowMs);
+      if (result.kind === "accepted")
+        watched.burstMax = Math.max(watched.burstMax, result.replies.length);
+      return result;
     },
   };
   return watched;
 }
 
-test.each([1, 2, 3])("no answer has more than %i messages, and all comes over", (most) => {
-  const limits: Limits = { messageBytesMax: 512, burstMessagesMax: most };
+test.each([1, 2, 3])("converges without exceeding a burst limit of %i", (burstMax) => {
+  const limits: Limits = { messageBytesMax: 512, burstMessagesMax: burstMax };
   const states = [setOf(0, 400), setOf(100, 500)].map((set) => new Reconcilable(set)) as [
     Reconcilable,
     Reconcilable,
   ];
   const [a, b] = [
-    counted(riblt.createSession(states[0], limits)),
-    counted(riblt.createSession(states[1], limits)),
+    trackBursts(riblt.createSession(states[0], limits)),
+    trackBursts(riblt.createSession(states[1], limits)),
   ];
-  for (let i = 0; i < 60; i++) talk(a, b);
+  for (let i = 0; i < 60; i++) runExchange(a, b);
   expect(states[0].index.count).toBe(500);
   expect(states[0].index.digest).toEqual(states[1].index.digest);
-  expect(Math.max(a.most, b.most)).toBe(most);
+  expect(Math.max(a.burstMax, b.burstMax)).toBe(burstMax);
 });
 
-test("a conversation ends though the peer changes at every message", () => {
+test("terminates even if the peer's state changes on every message", () => {
   const limits: Limits = { messageBytesMax: 512, burstMessagesMax: 4 };
-  const theirs = setOf(3000, 6000);
-  const side = riblt.createSession(new Reconcilable(theirs), limits);
+  const remote = setOf(3000, 6000);
+  const session = riblt.createSession(new Reconcilable(remote), limits);
   let changes = 0;
-  const restless: SyncSession = {
-    begin: (nowMs) => side.begin(nowMs),
+  const changing: SyncSession = {
+    begin: (nowMs) => session.begin(nowMs),
     receive(message, nowMs) {
-      theirs.add(`change ${changes++}`);
-      return side.receive(message, nowMs);
+      remote.add(`change ${changes++}`);
+      return session.receive(message, nowMs);
     },
   };
-  const mine = riblt.createSession(new Reconcilable(setOf(0, 3000)), limits);
-  expect(talk(mine, restless).messages).toBeLessThan(200);
+  const local = riblt.createSession(new Reconcilable(setOf(0, 3000)), limits);
+  expect(runExchange(local, changing).messages).toBeLessThan(200);
 });

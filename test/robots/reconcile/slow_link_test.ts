@@ -1,15 +1,12 @@
-/**
- * Goal: every strategy makes progress over a link on which an answer takes longer than the pause between two
- * exchanges.
- */
+/** Tests that every strategy makes progress when the round-trip time exceeds the sync interval. */
 import { expect, test } from "vitest";
 import { KvMap } from "../../../robots/crdt/kv_map.ts";
 import { Reconcilable } from "../../../robots/reconcile/reconcilable.ts";
 import { strategyOf } from "../../../robots/reconcile/strategies.ts";
 import { STRATEGY_NAMES } from "../../../robots/reconcile/strategy.ts";
-import { areEqual, sidesOf } from "../../support/converse.ts";
+import { areEqual, createSessionPair } from "../../support/sync_helpers.ts";
 
-/** Exchanges that begin while a message is on its way. */
+/** One-way latency, in sync intervals. */
 const LATENCY = 3;
 
 const LIMITS = { messageBytesMax: 512, burstMessagesMax: 2 };
@@ -20,23 +17,26 @@ function mapOf(node: string, keys: number): Reconcilable {
   return new Reconcilable(map);
 }
 
-test.each(STRATEGY_NAMES.filter((name) => name !== "auto"))("%s", (name) => {
-  const [a, b] = [mapOf("a", 500), mapOf("b", 500)];
-  const [left, right] = sidesOf(strategyOf(name), a, b, LIMITS);
-  const way: {
-    readonly to: typeof left;
-    readonly from: typeof left;
-    readonly bytes: Uint8Array;
-  }[][] = [];
-  for (let now = 0; !areEqual(a, b); now++) {
-    expect(now).toBeLessThan(2000);
-    const later = (way[now + LATENCY] ??= []);
-    for (const bytes of left.begin(now)) later.push({ from: left, to: right, bytes });
-    for (const bytes of right.begin(now)) later.push({ from: right, to: left, bytes });
-    for (const { from, to, bytes } of way[now] ?? []) {
-      const result = to.receive(bytes, now);
-      const replies = result.kind === "accepted" ? result.replies : [];
-      for (const reply of replies) later.push({ from: to, to: from, bytes: reply });
+test.each(STRATEGY_NAMES.filter((name) => name !== "auto"))(
+  "%s converges when latency exceeds the sync interval",
+  (name) => {
+    const [a, b] = [mapOf("a", 500), mapOf("b", 500)];
+    const [left, right] = createSessionPair(strategyOf(name), a, b, LIMITS);
+    const inFlight: {
+      readonly to: typeof left;
+      readonly from: typeof left;
+      readonly bytes: Uint8Array;
+    }[][] = [];
+    for (let now = 0; !areEqual(a, b); now++) {
+      expect(now).toBeLessThan(2000);
+      const later = (inFlight[now + LATENCY] ??= []);
+      for (const bytes of left.begin(now)) later.push({ from: left, to: right, bytes });
+      for (const bytes of right.begin(now)) later.push({ from: right, to: left, bytes });
+      for (const { from, to, bytes } of inFlight[now] ?? []) {
+        const result = to.receive(bytes, now);
+        const replies = result.kind === "accepted" ? result.replies : [];
+        for (const reply of replies) later.push({ from: to, to: from, bytes: reply });
+      }
     }
-  }
-});
+  },
+);

@@ -1,7 +1,4 @@
-/**
- * Goal: whatever a robot begins with, others answer; auto chooses and says why; and no peer makes a
- * replica talk without an end or remember without a bound.
- */
+/** Tests strategy interoperability, automatic selection, rate limiting and session eviction. */
 import { describe, expect, test } from "vitest";
 import { type Entries, encodeState, joinState } from "../../../robots/crdt/entries.ts";
 import { GCounter } from "../../../robots/crdt/g_counter.ts";
@@ -19,7 +16,7 @@ import {
   STRATEGY_CODES,
   STRATEGY_NAMES,
 } from "../../../robots/reconcile/strategy.ts";
-import { talk } from "../../support/talk.ts";
+import { runExchange } from "../../support/sync_exchange.ts";
 
 function setOf(from: number, to: number): GSet {
   const set = new GSet();
@@ -27,162 +24,167 @@ function setOf(from: number, to: number): GSet {
   return set;
 }
 
-function conversations(state: Entries, options: SyncOptions = {}): SyncSessions {
+function createSessions(state: Entries, options: SyncOptions = {}): SyncSessions {
   return new SyncSessions(new Reconcilable(state), options);
 }
 
-/** `mine` as it talks to `peer`. */
-function sideOf(mine: SyncSessions, peer: string): SyncSession {
+/** Adapts `local` to a single session with `peer`. */
+function sessionOf(local: SyncSessions, peer: string): SyncSession {
   return {
-    begin: (nowMs) => mine.begin(peer, nowMs),
-    receive: (message, nowMs) => mine.receive(peer, message, nowMs),
+    begin: (nowMs) => local.begin(peer, nowMs),
+    receive: (message, nowMs) => local.receive(peer, message, nowMs),
   };
 }
 
-describe("every strategy", () => {
+describe("SyncSessions with mixed strategies", () => {
   const forSets = STRATEGY_NAMES.filter((name) => name !== "delta");
 
   test.each(forSets.flatMap((a) => forSets.map((b) => [a, b] as const)))(
-    "with %s here and %s there they agree, whoever begins",
-    (here, there) => {
+    "%s and %s converge regardless of which side initiates",
+    (localStrategy, remoteStrategy) => {
       const [a, b] = [setOf(0, 300), setOf(200, 500)];
-      const mine = sideOf(conversations(a, { strategy: here }), "b");
-      const theirs = sideOf(conversations(b, { strategy: there }), "a");
-      expect(talk(mine, theirs).refusals).toEqual([]);
+      const local = sessionOf(createSessions(a, { strategy: localStrategy }), "b");
+      const remote = sessionOf(createSessions(b, { strategy: remoteStrategy }), "a");
+      expect(runExchange(local, remote).refusals).toEqual([]);
       expect(encodeState(a)).toEqual(encodeState(b));
       a.add("one more");
-      expect(talk(theirs, mine).refusals).toEqual([]);
+      expect(runExchange(remote, local).refusals).toEqual([]);
       expect(encodeState(a)).toEqual(encodeState(b));
-      // Now there is nothing to say.
-      expect(talk(mine, theirs).messages).toBe(1);
+      // The states are now equal, so the exchange ends after one message.
+      expect(runExchange(local, remote).messages).toBe(1);
     },
   );
 });
 
-describe("auto", () => {
-  test("greets in a few bytes and has the other one choose, who says why", () => {
+describe("auto strategy", () => {
+  test("sends a small handshake and lets the receiver choose the strategy", () => {
     const [a, b] = [setOf(0, 1000), setOf(3, 1003)];
-    const [mine, theirs] = [conversations(a), conversations(b)];
-    expect(mine.begin("b", 0).map(({ length }) => length)).toEqual([12]);
-    talk(sideOf(mine, "b"), sideOf(theirs, "a"));
+    const [local, remote] = [createSessions(a), createSessions(b)];
+    expect(local.begin("b", 0).map(({ length }) => length)).toEqual([12]);
+    runExchange(sessionOf(local, "b"), sessionOf(remote, "a"));
     expect(encodeState(a)).toEqual(encodeState(b));
-    expect(mine.choiceWith("b")).toBeUndefined();
-    expect(theirs.choiceWith("a")!.why).toMatch(/^riblt: symbols for about 1 differences take/);
+    expect(local.choiceWith("b")).toBeUndefined();
+    expect(remote.choiceWith("a")!.reason).toMatch(/^riblt: symbols for about 1 differences /);
   });
 
-  test("expects as many differences as the last conversation brought", () => {
+  test("estimates the difference from the previous exchange", () => {
     const [a, b] = [setOf(0, 1000), setOf(0, 10)];
-    const [mine, theirs] = [conversations(a), conversations(b)];
-    talk(sideOf(mine, "b"), sideOf(theirs, "a"));
+    const [local, remote] = [createSessions(a), createSessions(b)];
+    runExchange(sessionOf(local, "b"), sessionOf(remote, "a"));
     a.add("one more");
     b.add("another");
-    talk(sideOf(mine, "b"), sideOf(theirs, "a"));
-    expect(theirs.choiceWith("a")!.why).toContain("ids");
+    runExchange(sessionOf(local, "b"), sessionOf(remote, "a"));
+    expect(remote.choiceWith("a")!.reason).toContain("ids");
   });
 
-  test("uses versions where there are some", () => {
+  test("syncs a versioned data type", () => {
     const [a, b] = [new GCounter("a"), new GCounter("b")];
     a.increment(3);
     b.increment(4);
-    const [mine, theirs] = [conversations(a), conversations(b)];
-    talk(sideOf(mine, "b"), sideOf(theirs, "a"));
+    const [local, remote] = [createSessions(a), createSessions(b)];
+    runExchange(sessionOf(local, "b"), sessionOf(remote, "a"));
     expect([a.value, b.value]).toEqual([7, 7]);
   });
 });
 
-describe("a deletion that was forgotten", () => {
+describe("SyncSessions after tombstone collection", () => {
   const all = STRATEGY_NAMES.filter((name) => name !== "delta");
   test.each([1, 120].flatMap((count) => all.map((strategy) => [count, strategy] as const)))(
-    "of %i keys reaches whoever comes back with the values, with %s",
+    "propagates %i collected deletions to a returning replica with %s",
     (count, strategy) => {
-      const [away, here] = [new KvMap("a"), new KvMap("b")];
-      for (let i = 0; i < 500; i++) away.set(`k${i}`, Uint8Array.of(i), 1000);
-      joinState(here, encodeState(away), 1000);
-      for (let i = 0; i < count; i++) here.delete(`k${i}`, 2000);
-      // Taken for dead, as it does not hear of it.
-      for (let i = 0; i < 2; i++) here.collect(new Map());
-      expect([here.size, away.liveCount]).toEqual([500 - count, 500]);
+      const [offline, online] = [new KvMap("a"), new KvMap("b")];
+      for (let i = 0; i < 500; i++) offline.set(`k${i}`, Uint8Array.of(i), 1000);
+      joinState(online, encodeState(offline), 1000);
+      for (let i = 0; i < count; i++) online.delete(`k${i}`, 2000);
+      // The offline replica is considered dead and misses the deletions.
+      for (let i = 0; i < 2; i++) online.collect(new Map());
+      expect([online.size, offline.liveCount]).toEqual([500 - count, 500]);
       const options = { strategy };
-      const [mine, theirs] = [conversations(away, options), conversations(here, options)];
+      const [local, remote] = [createSessions(offline, options), createSessions(online, options)];
       for (let i = 0; i < 6; i++) {
-        talk(sideOf(mine, "b"), sideOf(theirs, "a"), {}, 3000);
-        talk(sideOf(theirs, "a"), sideOf(mine, "b"), {}, 3000);
+        runExchange(sessionOf(local, "b"), sessionOf(remote, "a"), {}, 3000);
+        runExchange(sessionOf(remote, "a"), sessionOf(local, "b"), {}, 3000);
       }
-      expect([here.liveCount, away.liveCount]).toEqual([500 - count, 500 - count]);
-      expect(encodeState(away)).toEqual(encodeState(here));
+      expect([online.liveCount, offline.liveCount]).toEqual([500 - count, 500 - count]);
+      expect(encodeState(offline)).toEqual(encodeState(online));
     },
   );
 });
 
-test.each(["few", "many"])("full_state sends nothing back when the one with %s begins", (who) => {
-  const [few, many] = [setOf(5000, 5001), setOf(0, 2000)];
-  const options = { strategy: "full_state" } as const;
-  const [mine, theirs] = who === "few" ? [few, many] : [many, few];
-  const talked = talk(
-    sideOf(conversations(mine, options), "b"),
-    sideOf(conversations(theirs, options), "a"),
-  );
-  expect(encodeState(few)).toEqual(encodeState(many));
-  expect(talked.bytes).toBeLessThan(1.05 * encodeState(many).length + 100);
-});
+test.each(["few", "many"])(
+  "full_state does not echo entries when the side with %s entries initiates",
+  (initiator) => {
+    const [few, many] = [setOf(5000, 5001), setOf(0, 2000)];
+    const options = { strategy: "full_state" } as const;
+    const [local, remote] = initiator === "few" ? [few, many] : [many, few];
+    const stats = runExchange(
+      sessionOf(createSessions(local, options), "b"),
+      sessionOf(createSessions(remote, options), "a"),
+    );
+    expect(encodeState(few)).toEqual(encodeState(many));
+    expect(stats.bytes).toBeLessThan(1.05 * encodeState(many).length + 100);
+  },
+);
 
-describe("bounds", () => {
-  test("a peer is not heard for the rest of a second in which it said too much", () => {
-    const mine = conversations(setOf(0, 3));
-    const hello = conversations(setOf(0, 3)).begin("a", 0)[0]!;
-    const heard = (nowMs: number): string => {
-      const outcome = mine.receive("b", hello, nowMs);
+describe("SyncSessions limits", () => {
+  test("refuses a peer's messages for the rest of the second once it exceeds the rate limit", () => {
+    const local = createSessions(setOf(0, 3));
+    const handshake = createSessions(setOf(0, 3)).begin("a", 0)[0]!;
+    const deliver = (nowMs: number): string => {
+      const outcome = local.receive("b", handshake, nowMs);
       return outcome.kind === "refused" ? outcome.reason : outcome.kind;
     };
-    for (let i = 0; i < MESSAGES_PER_SECOND_MAX; i++) expect(heard(500)).toBe("accepted");
-    expect(heard(1499)).toBe("endless");
-    expect(mine.receive("c", hello, 1499).kind).toBe("accepted");
-    expect(heard(1500)).toBe("accepted");
-    // A clock that goes back opens the next second, too.
-    for (let i = 0; i < MESSAGES_PER_SECOND_MAX; i++) heard(1500);
-    expect(heard(1501)).toBe("endless");
-    expect(heard(10)).toBe("accepted");
+    for (let i = 0; i < MESSAGES_PER_SECOND_MAX; i++) expect(deliver(500)).toBe("accepted");
+    expect(deliver(1499)).toBe("rate_limited");
+    expect(local.receive("c", handshake, 1499).kind).toBe("accepted");
+    expect(deliver(1500)).toBe("accepted");
+    // A backward clock jump also starts a new window.
+    for (let i = 0; i < MESSAGES_PER_SECOND_MAX; i++) deliver(1500);
+    expect(deliver(1501)).toBe("rate_limited");
+    expect(deliver(10)).toBe("accepted");
   });
 
-  test("remembers so many peers and forgets who was silent longest", () => {
-    const mine = conversations(setOf(0, 3));
-    for (let i = 0; i < PEERS_MAX; i++) mine.begin(`p${i}`, 0);
-    mine.begin("p0", 0);
-    const talker = conversations(setOf(0, 9));
-    mine.receive("p0", talker.begin("x", 0)[0]!, 0);
-    mine.begin("new", 0);
-    expect(mine.peers).toBe(PEERS_MAX);
-    expect(mine.choiceWith("p0")).toBeDefined();
+  test("caps the number of sessions and retains recently used ones", () => {
+    const local = createSessions(setOf(0, 3));
+    for (let i = 0; i < PEERS_MAX; i++) local.begin(`p${i}`, 0);
+    local.begin("p0", 0);
+    const sender = createSessions(setOf(0, 9));
+    local.receive("p0", sender.begin("x", 0)[0]!, 0);
+    local.begin("new", 0);
+    expect(local.peers).toBe(PEERS_MAX);
+    expect(local.choiceWith("p0")).toBeDefined();
   });
 
   test.each([
-    ["a code of nobody", 99],
-    ["a strategy that the type does not allow", STRATEGY_CODES.delta],
-  ])("refuses %s", (_words, code) => {
-    const heard = conversations(setOf(0, 3)).receive("b", Uint8Array.from([code, 3, 0]), 0);
-    expect(heard).toEqual({
+    ["an unknown strategy code", 99],
+    ["a strategy that the data type does not support", STRATEGY_CODES.delta],
+  ])("rejects %s", (_label, code) => {
+    const result = createSessions(setOf(0, 3)).receive("b", Uint8Array.from([code, 3, 0]), 0);
+    expect(result).toEqual({
       kind: "refused",
       reason: code === STRATEGY_CODES.delta ? "unsupported" : "malformed",
     });
   });
 
-  test("refuses options that make no sense, in one line", () => {
+  test("rejects invalid options with a descriptive error", () => {
     const set = setOf(0, 3);
-    expect(() => conversations(set, { strategy: "delta" })).toThrow(/^cannot reconcile with delta/);
-    expect(() => conversations(set, { messageBytesMax: 511 })).toThrow(
-      "cannot reconcile because messageBytesMax must be a whole number >= 512: got 511",
+    expect(() => createSessions(set, { strategy: "delta" })).toThrow(
+      /^cannot reconcile with delta/,
     );
-    expect(() => conversations(set, { burstMessagesMax: 0.5 })).toThrow(RangeError);
-    expect(() => conversations(set, { strategy: "telepathy" as "auto" })).toThrow(
-      /^cannot reconcile because strategy must be one of auto, .*: got telepathy$/,
+    expect(() => createSessions(set, { messageBytesMax: 511 })).toThrow(
+      "messageBytesMax must be an integer >= 512, got 511",
+    );
+    expect(() => createSessions(set, { burstMessagesMax: 0.5 })).toThrow(RangeError);
+    expect(() => createSessions(set, { strategy: "telepathy" as "auto" })).toThrow(
+      /^strategy must be one of auto, .*, got telepathy$/,
     );
   });
 
-  test("tells which entries no message can carry", () => {
+  test("lists the keys of entries that exceed the message size limit", () => {
     const set = setOf(0, 3);
     const large = "x".repeat(600);
     set.add(large);
-    expect(conversations(set, { messageBytesMax: 512 }).stranded).toEqual([large]);
-    expect(conversations(set).stranded).toEqual([]);
+    expect(createSessions(set, { messageBytesMax: 512 }).oversizedKeys).toEqual([large]);
+    expect(createSessions(set).oversizedKeys).toEqual([]);
   });
 });

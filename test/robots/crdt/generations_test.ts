@@ -1,25 +1,23 @@
-/**
- * Goal: a life has a name that no other one has, and one origin stands for all that have ended.
- */
+/** Tests generation names and the pruning of ended generations. */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import {
   endedGenerationsOf,
-  forgetEnded,
+  pruneEnded,
   hasEnded,
   isEndedGenerations,
   generationName,
   nodeOf,
-  numberOfGeneration,
-} from "../../../robots/crdt/lives.ts";
+  parseGeneration,
+} from "../../../robots/crdt/generations.ts";
 
-test("a name says whose life it is, and which", () => {
+test("a generation name round-trips its node ID and number", () => {
   const ids = fc.stringMatching(/^[a-z0-9._]{1,8}$/);
   fc.assert(
     fc.property(ids, fc.maxSafeNat(), fc.maxSafeNat(), (id, generation, other) => {
       const name = generationName({ id, generation });
-      expect([nodeOf(name), numberOfGeneration(name)]).toEqual([id, generation]);
+      expect([nodeOf(name), parseGeneration(name)]).toEqual([id, generation]);
       expect([isEndedGenerations(name), isEndedGenerations(endedGenerationsOf(id))]).toEqual([
         false,
         true,
@@ -29,11 +27,11 @@ test("a name says whose life it is, and which", () => {
   );
 });
 
-test("only lives of that node have ended, and no other names", () => {
+test("prunes only the ended generations of the matching node", () => {
   const vector = new Map([["a.", 36]]);
   const names = ["a.1", "a.10", "a.11", "a.", "a", "a.b.1", "b.1", ".1", ""];
   expect(names.filter((name) => hasEnded(vector, name))).toEqual(["a.1", "a.10"]);
   const known = new Map(names.map((name) => [name, true]));
-  forgetEnded(known, vector);
+  pruneEnded(known, vector);
   expect([...known.keys()]).toEqual(names.slice(2));
 });

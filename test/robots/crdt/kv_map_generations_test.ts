@@ -1,6 +1,4 @@
-/**
- * Goal: a map that forgets the lives of its writers by name goes on as if it knew them.
- */
+/** Tests that pruning ended generations does not change the behavior of KvMap. */
 import { describe, expect, test } from "vitest";
 
 import { KvMap } from "../../../robots/crdt/kv_map.ts";
@@ -8,8 +6,11 @@ import { pull, seenBy } from "../../support/kv_world.ts";
 
 const ONE = Uint8Array.of(1);
 
-/** Two lives of a, and b, who has all of the first one; and what the first one wrote to x. */
-function begun(): { a: KvMap; b: KvMap; old: Uint8Array } {
+/**
+ * Creates the second generation of a and a peer b, both synced with a's first generation. `old` is
+ * the first generation's write to x.
+ */
+function setUp(): { a: KvMap; b: KvMap; old: Uint8Array } {
   const first = new KvMap("a.1");
   first.set("x", ONE, 10);
   first.set("y", ONE, 10);
@@ -19,7 +20,7 @@ function begun(): { a: KvMap; b: KvMap; old: Uint8Array } {
   return { a, b, old: first.entry("x")! };
 }
 
-/** Both tell each other all, until both have collected. */
+/** Syncs both maps until garbage collection completes. */
 function settle(a: KvMap, b: KvMap): void {
   for (let i = 0; i < 3; i++) {
     for (const [to, from] of [[a, b] as const, [b, a] as const]) {
@@ -30,9 +31,9 @@ function settle(a: KvMap, b: KvMap): void {
   }
 }
 
-describe("when the lives of a node are forgotten", () => {
-  test("others forget them, too, and nothing is left to collect", () => {
-    const { a, b } = begun();
+describe("KvMap.forgetGenerations", () => {
+  test("propagates the pruning to peers and leaves nothing to collect", () => {
+    const { a, b } = setUp();
     expect([a.forgetGenerations("a", 1), a.forgetGenerations("a", 1)]).toEqual([true, false]);
     expect([a.isCollected, b.isCollected]).toEqual([false, true]);
     settle(a, b);
@@ -45,8 +46,8 @@ describe("when the lives of a node are forgotten", () => {
     }
   });
 
-  test("what was deleted stays so, even if it comes again", () => {
-    const { a, b, old } = begun();
+  test("keeps a key deleted when a pruned generation's write arrives again", () => {
+    const { a, b, old } = setUp();
     a.delete("x", 20);
     a.forgetGenerations("a", 1);
     settle(a, b);
@@ -55,13 +56,13 @@ describe("when the lives of a node are forgotten", () => {
     expect([b.has("x"), b.has("y")]).toEqual([false, true]);
   });
 
-  test("clocks do not name them any more, and no write counts as contested for it", () => {
-    const { a, b } = begun();
+  test("removes pruned generations from clocks without marking writes as contested", () => {
+    const { a, b } = setUp();
     a.set("x", ONE, 20);
     expect([...a.history("x")!.clock.keys()]).toEqual(["a.1", "a.2"]);
     a.forgetGenerations("a", 1);
     a.set("x", ONE, 20);
-    expect(a.history("x")!.clock.size, "b may not have seen all of them").toBe(2);
+    expect(a.history("x")!.clock.size, "b may not have seen all of a.1's writes").toBe(2);
     settle(a, b);
     b.set("x", ONE, 30);
     b.set("y", ONE, 30);
@@ -73,7 +74,7 @@ describe("when the lives of a node are forgotten", () => {
   });
 });
 
-test("a life that takes over writes of an earlier one wins over no others than before", () => {
+test("takeOver reassigns an earlier generation's writes without changing which write wins", () => {
   const [first, other] = [new KvMap("a.1"), new KvMap("b.1")];
   for (const key of ["x", "y", "z"]) first.set(key, ONE, 10);
   first.delete("z", 11);
@@ -84,7 +85,7 @@ test("a life that takes over writes of an earlier one wins over no others than b
   pull(next, other);
   expect([next.get("x"), next.get("y"), next.has("z")]).toEqual([Uint8Array.of(2), ONE, false]);
   for (const key of ["y", "z"]) expect(next.history(key)!.stamp.node).toBe("a.2");
-  // Whoever has heard of the earlier life knows whose writes they are now.
+  // A replica that has the original writes learns their new owner.
   pull(first, next);
   expect(first.history("y")!.stamp.node).toBe("a.2");
 });

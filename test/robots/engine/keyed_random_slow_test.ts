@@ -1,6 +1,5 @@
 /**
- * Randomness by key: the same for ever, whatever else is drawn, and as even over neighbouring keys
- * as over the numbers of one.
+ * Tests that KeyedRandom streams are stable, independent and uniformly distributed.
  *
  * @module
  */
@@ -12,19 +11,19 @@ type Key = readonly [number, number, number, number];
 
 const BINS = 16;
 
-/** Of a chi-square statistic by degrees of freedom: above it once in 10,000. */
+/** Chi-square critical values for p = 0.0001, by degrees of freedom. */
 const CHI_SQUARE_MAX = { 15: 44.3, 255: 346.7 };
 
 const int32 = fc.integer({ min: -(2 ** 31), max: 2 ** 31 - 1 });
 const anyKey = fc.tuple(int32, int32, int32, int32);
 
-/** The first `count` numbers of `key`. */
+/** Returns the first `count` numbers of the stream for `key`. */
 function numbersOf(draws: KeyedRandom, key: Key, count: number): number[] {
   draws.select(...key);
   return Array.from({ length: count }, draws.next);
 }
 
-/** How far `bins` are from even. */
+/** Returns the chi-square statistic of `bins` against a uniform distribution. */
 function chiSquare(bins: readonly number[]): number {
   const mean = bins.reduce((sum, count) => sum + count, 0) / bins.length;
   return bins.reduce((sum, count) => sum + (count - mean) ** 2 / mean, 0);
@@ -36,12 +35,12 @@ function histogram(bins: number, binOf: (draw: number) => number, draws: number)
   return counts;
 }
 
-/** The bin of two numbers together, of BINS ** 2. */
+/** Maps a pair of numbers to one of BINS ** 2 bins. */
 function pair(a: number, b: number): number {
   return Math.floor(a * BINS) * BINS + Math.floor(b * BINS);
 }
 
-test("a key gives the same numbers, whatever was drawn of others before and in between", () => {
+test("a key's stream is independent of draws from other keys", () => {
   const anyInterlude = fc.array(fc.tuple(anyKey, fc.nat(3)), { maxLength: 10 });
   fc.assert(
     fc.property(fc.string(), anyKey, anyInterlude, (seed, key, interlude) => {
@@ -54,7 +53,7 @@ test("a key gives the same numbers, whatever was drawn of others before and in b
   );
 });
 
-test("gives the same numbers for ever: replay files depend on it", () => {
+test("matches the golden values that replay files depend on", () => {
   const draws = new KeyedRandom("7");
   const numbers = [
     numbersOf(draws, [0, 0, 0, 0], 2),
@@ -89,7 +88,7 @@ test("gives the same numbers for ever: replay files depend on it", () => {
   `);
 });
 
-test("parts of a key that are left out are zero", () => {
+test("omitted key parts default to zero", () => {
   const draws = new KeyedRandom("7");
   const firsts = [[5], [5, 0], [5, 0, 0], [5, 0, 0, 0]].map((parts) => {
     draws.select(...(parts as [number]));
@@ -98,12 +97,12 @@ test("parts of a key that are left out are zero", () => {
   expect(new Set(firsts).size).toBe(1);
 });
 
-test("every place in a key counts, and so does the seed", () => {
+test("changing any key part or the seed changes the stream", () => {
   fc.assert(
-    fc.property(fc.string(), anyKey, fc.nat(3), int32, (seed, key, place, other) => {
-      fc.pre(key[place] !== other);
+    fc.property(fc.string(), anyKey, fc.nat(3), int32, (seed, key, position, other) => {
+      fc.pre(key[position] !== other);
       const draws = new KeyedRandom(seed);
-      const changed = key.with(place, other) as unknown as Key;
+      const changed = key.with(position, other) as unknown as Key;
       const [one, two] = [numbersOf(draws, key, 2), numbersOf(draws, changed, 2)];
       expect(one).not.toEqual(two);
       expect(numbersOf(new KeyedRandom(`${seed}.`), key, 2)).not.toEqual(one);
@@ -121,7 +120,7 @@ test("every place in a key counts, and so does the seed", () => {
   expect(new Set(orders.map((key) => numbersOf(draws, key, 1)[0])).size).toBe(orders.length);
 });
 
-test("numbers are in [0, 1), of 32 bits each", () => {
+test("returns numbers in [0, 1) with 32-bit resolution", () => {
   fc.assert(
     fc.property(fc.string(), anyKey, (seed, key) => {
       for (const number of numbersOf(new KeyedRandom(seed), key, 20)) {
@@ -133,7 +132,7 @@ test("numbers are in [0, 1), of 32 bits each", () => {
   );
 });
 
-test("next can be handed on by itself", () => {
+test("next() works as an unbound function", () => {
   const draws = new KeyedRandom("7");
   const { next } = draws;
   draws.select(3);
@@ -142,23 +141,26 @@ test("next can be handed on by itself", () => {
   expect(draws.next()).toBe(number);
 });
 
-const PLACES = ["first", "second", "third", "fourth"].map((name, place) => ({ name, place }));
+const POSITIONS = ["first", "second", "third", "fourth"].map((name, position) => ({
+  name,
+  position,
+}));
 
-/** What stands in the other three places. */
+/** Values for the three key parts that stay fixed. */
 const OTHERS = [0, 1, -7, hash32("r1")];
 
-describe.each(PLACES)("over the $name part of a key", ({ place }) => {
+describe.each(POSITIONS)("KeyedRandom when the $name key part varies", ({ position }) => {
   const DRAWS = 16_000;
 
-  /** Keys that count up in one place. */
+  /** Yields key sequences in which one part increments. */
   function* streams(): Generator<{ others: number; keyOf: (count: number) => Key }> {
     for (const others of OTHERS) {
       const key = [others, others, others, others] as const;
-      yield { others, keyOf: (count) => key.with(place, count) as unknown as Key };
+      yield { others, keyOf: (count) => key.with(position, count) as unknown as Key };
     }
   }
 
-  test("first and later numbers fill sixteen bins evenly, by high and by low bits", () => {
+  test("distributes the high and low bits of each draw uniformly", () => {
     for (const { others, keyOf } of streams()) {
       const draws = new KeyedRandom(`bins of ${others}`);
       for (const nth of [0, 1, 2]) {
@@ -171,7 +173,7 @@ describe.each(PLACES)("over the $name part of a key", ({ place }) => {
     }
   });
 
-  test("a key tells nothing of the keys next to it, nor a number of the next one", () => {
+  test("shows no correlation between nearby keys or consecutive draws", () => {
     for (const { others, keyOf } of streams()) {
       const draws = new KeyedRandom(`pairs of ${others}`);
       const first = (count: number) => numbersOf(draws, keyOf(count), 1)[0]!;
@@ -190,17 +192,17 @@ describe.each(PLACES)("over the $name part of a key", ({ place }) => {
     }
   });
 
-  test("streams of neighbouring keys share no number", () => {
+  test("produces disjoint streams for adjacent keys", () => {
     for (const { others, keyOf } of streams()) {
       const draws = new KeyedRandom(`shared by ${others}`);
       const numbers = Array.from({ length: 300 }, (_, i) => numbersOf(draws, keyOf(i), 10)).flat();
-      // By chance once in a thousand seeds.
+      // A random collision occurs for about one seed in a thousand.
       expect(new Set(numbers).size, `others ${others}`).toBe(numbers.length);
     }
   });
 });
 
-test("seeds that are neighbours have nothing in common, for the same key", () => {
+test("adjacent seeds are uncorrelated for the same key", () => {
   const firsts = Array.from({ length: 16_001 }, (_, seed) => {
     return numbersOf(new KeyedRandom(`${seed}`), [1, 2, 3, 4], 1)[0]!;
   });
@@ -209,7 +211,7 @@ test("seeds that are neighbours have nothing in common, for the same key", () =>
 });
 
 describe("hash32()", () => {
-  test("gives the same hashes for ever", () => {
+  test("matches the golden hashes", () => {
     const hashes = [hash32(""), hash32("r1"), hash32("r1", 1), hash32("r1", -1), hash32("é€")];
     expect(hashes).toMatchInlineSnapshot(`
       [
@@ -222,7 +224,7 @@ describe("hash32()", () => {
     `);
   });
 
-  test("names of robots are spread evenly, by every group of bits, whatever the salt", () => {
+  test("distributes robot names uniformly in every 4-bit group for any salt", () => {
     for (const salt of [0, 1, 0x9e37_79b9]) {
       for (let shift = 0; shift < 32; shift += 4) {
         const binOf = (i: number) => (hash32(`r${i}`, salt) >>> shift) & (BINS - 1);
@@ -232,7 +234,7 @@ describe("hash32()", () => {
     }
   });
 
-  test("is a 32-bit integer that nearly every text has for itself", () => {
+  test("returns distinct 32-bit integers for 2,000 robot names", () => {
     const hashes = Array.from({ length: 2000 }, (_, i) => hash32(`r${i}`));
     expect(hashes.every((hash) => hash === (hash | 0))).toBe(true);
     expect(new Set(hashes).size).toBe(2000);

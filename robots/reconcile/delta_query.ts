@@ -1,15 +1,16 @@
 /**
- * A question of the delta strategy: up to which version of each origin a side has everything, and what it
- * holds beyond a gap.
+ * Encoding of delta queries: the sender's version vector and the version runs it stores beyond
+ * gaps.
  *
  * ```text
- * question   turn, scope, [after, if scope is 1 or 2], origins, each: name, version
- *            runs, each: position of its origin above, versions after the last run (or after that of
- *            the origin), versions less one
- * scope      0, all origins: those that are not named have version 0
- *            1, all after `after` up to the last one named; 2, all after `after`
- *            3, only those named
- *            4, as 0, and the sender asks to be told when it has everything
+ * query    query ID, scope, [after, if scope is 1 or 2], origins, runs
+ * origin   name, version
+ * run      origin index, distance from the previous run (or the origin's version), length - 1
+ * scope    0 = all origins; unlisted origins have version 0
+ *          1 = origins after `after`, up to the last one listed
+ *          2 = all origins after `after`
+ *          3 = listed origins only
+ *          4 = like 0, but requests a response even if nothing is missing
  * ```
  *
  * @module
@@ -17,7 +18,7 @@
 import { type ByteReader, type ByteWriter, numberBytes } from "../crdt/bytes.ts";
 import type { VersionRun } from "../crdt/entries.ts";
 import { type VersionVector, versionOf } from "../crdt/version_vector.ts";
-import { isShort, textBytes } from "./delta_part.ts";
+import { originFits, textBytes } from "./delta_part.ts";
 
 const ALL = 0;
 const AFTER_TO_LAST = 1;
@@ -25,82 +26,86 @@ const AFTER = 2;
 const NAMED = 3;
 const ALL_PENDING = 4;
 
-/** Most runs in a question. Lost messages cause a few for each burst; those left out are sent again. */
+/**
+ * Maximum runs per query. Message loss creates a few per burst. Entries in omitted runs are
+ * retransmitted.
+ */
 const RUNS_MAX = 256;
 
-/** Turn and scope, and how many origins and runs there are. */
+/** Size of the query ID, the scope, and the origin and run counts. */
 const OVERHEAD_BYTES = 2 + 3 + 2;
 
-/** What a side has: a version vector, and runs beyond its gaps. */
+/** A version vector plus the runs of versions stored beyond its gaps. */
 export interface DottedVersionVector {
-  /** For each origin: updates up to here need not be sent. */
+  /** Per origin, the version up to which no updates are needed. */
   readonly vector: VersionVector;
-  /** What is held above, ascending for each origin. */
+  /** Stored runs above `vector`, in ascending order per origin. */
   readonly beyond: ReadonlyMap<string, readonly VersionRun[]>;
 }
 
-/** What a peer has of some or all origins. */
-export interface DeltaQuestion extends DottedVersionVector {
-  /** Is returned with a complete answer. */
-  readonly turn: number;
-  /** Whether it is about `origin`. */
+/** A decoded query: the peer's versions for some or all origins. */
+export interface DeltaQuery extends DottedVersionVector {
+  /** Query ID, echoed in a complete response. */
+  readonly queryId: number;
+  /** Returns whether `origin` is in the query's scope. */
   readonly covers: (origin: string) => boolean;
-  /** Whether it is about all origins. */
-  readonly isAboutAll: boolean;
-  /** Whether the peer asks to be told when it has everything. */
+  /** Whether the scope is all origins. */
+  readonly coversAll: boolean;
+  /** Whether the peer needs a response even if it lacks nothing. */
   readonly isPending: boolean;
-  /** It begins after this origin. */
+  /** Exclusive lower bound of the page of origins. */
   readonly after: string;
-  /** Where it ends, if more origins may follow. */
+  /** Inclusive upper bound of the page, or `undefined` on the last page. */
   readonly upTo: string | undefined;
 }
 
 /**
- * Appends what is here of all origins or, if they do not fit into `bytesMax`, of those after `after`.
+ * Writes a query for all origins or, if that exceeds `bytesMax`, for a page of origins following
+ * `after`.
  *
- * @returns `all`, or a page; `end` when it is the last one.
+ * @returns `all` if every origin fit, `end` for the last page, and `page` otherwise.
  */
-export function writeQuestion(
+export function writeQuery(
   writer: ByteWriter,
-  turn: number,
-  held: DottedVersionVector,
+  queryId: number,
+  known: DottedVersionVector,
   isPending: boolean,
   after: string,
   bytesMax: number,
 ): "all" | "page" | "end" {
-  const { vector, beyond } = held;
+  const { vector, beyond } = known;
   const end = writer.length + bytesMax;
-  const origins = [...new Set([...vector.keys(), ...beyond.keys()])].filter(isShort).sort();
-  writer.fixed(turn, 1);
-  const room = bytesMax - OVERHEAD_BYTES;
-  if (fitting(origins, vector, room).length === origins.length) {
+  const origins = [...new Set([...vector.keys(), ...beyond.keys()])].filter(originFits).sort();
+  writer.fixed(queryId, 1);
+  const budget = bytesMax - OVERHEAD_BYTES;
+  if (takeFitting(origins, vector, budget).length === origins.length) {
     writer.fixed(isPending ? ALL_PENDING : ALL, 1);
-    writeOrigins(writer, origins, held, end);
+    writeOrigins(writer, origins, known, end);
     return "all";
   }
   const following = origins.filter((origin) => origin > after);
-  const page = fitting(following, vector, room - textBytes(after));
+  const page = takeFitting(following, vector, budget - textBytes(after));
   const isEnd = page.length === following.length;
   writer.fixed(isEnd ? AFTER : AFTER_TO_LAST, 1).text(after);
-  writeOrigins(writer, page, held, end);
+  writeOrigins(writer, page, known, end);
   return isEnd ? "end" : "page";
 }
 
-/** Appends what is here of `origins` alone, as far as it fits into `bytesMax`. */
+/** Writes a query for as many of `origins` as fit in `bytesMax`. */
 export function writeNamed(
   writer: ByteWriter,
-  held: DottedVersionVector,
+  known: DottedVersionVector,
   origins: readonly string[],
   bytesMax: number,
 ): void {
   const end = writer.length + bytesMax;
   writer.fixed(0, 1).fixed(NAMED, 1);
-  const named = fitting(origins, held.vector, bytesMax - OVERHEAD_BYTES);
-  writeOrigins(writer, named, held, end);
+  const named = takeFitting(origins, known.vector, bytesMax - OVERHEAD_BYTES);
+  writeOrigins(writer, named, known, end);
 }
 
-/** The first of `origins`, as many as have room. */
-function fitting(origins: readonly string[], vector: VersionVector, bytes: number): string[] {
+/** Returns the longest prefix of `origins` that fits in `bytes`. */
+function takeFitting(origins: readonly string[], vector: VersionVector, bytes: number): string[] {
   let left = bytes;
   const end = origins.findIndex(
     (origin) => (left -= textBytes(origin) + numberBytes(versionOf(vector, origin))) < 0,
@@ -108,7 +113,7 @@ function fitting(origins: readonly string[], vector: VersionVector, bytes: numbe
   return origins.slice(0, end < 0 ? origins.length : end);
 }
 
-/** @param end How long `writer` may become. */
+/** @param end Maximum length of `writer` after the call. */
 function writeOrigins(
   writer: ByteWriter,
   origins: readonly string[],
@@ -119,10 +124,10 @@ function writeOrigins(
   for (const origin of origins) writer.text(origin).number(versionOf(vector, origin));
   let left = end - writer.length - numberBytes(RUNS_MAX);
   const runs: number[][] = [];
-  for (const [place, origin] of origins.entries()) {
+  for (const [originIndex, origin] of origins.entries()) {
     let last = versionOf(vector, origin);
     for (const { from, to } of beyond.get(origin) ?? []) {
-      const run = [place, from - last, to - from];
+      const run = [originIndex, from - last, to - from];
       for (const number of run) left -= numberBytes(number);
       if (left < 0 || runs.length === RUNS_MAX) break;
       runs.push(run);
@@ -133,9 +138,12 @@ function writeOrigins(
   for (const number of runs.flat()) writer.number(number);
 }
 
-/** Reads what {@linkcode writeQuestion} or {@linkcode writeNamed} wrote; anything else makes it fail. */
-export function readQuestion(reader: ByteReader): DeltaQuestion {
-  const turn = reader.fixed(1);
+/**
+ * Decodes the output of {@linkcode writeQuery} or {@linkcode writeNamed}. Fails `reader` on
+ * malformed input.
+ */
+export function readQuery(reader: ByteReader): DeltaQuery {
+  const queryId = reader.fixed(1);
   const scope = reader.fixed(1);
   if (scope > ALL_PENDING) reader.fail();
   const after = scope === AFTER_TO_LAST || scope === AFTER ? reader.text() : "";
@@ -144,7 +152,7 @@ export function readQuestion(reader: ByteReader): DeltaQuestion {
   for (let count = reader.count(2); count > 0 && reader.ok; count--) {
     const origin = reader.text();
     // Origin names must not be empty.
-    if (origin <= last || !isShort(origin)) reader.fail();
+    if (origin <= last || !originFits(origin)) reader.fail();
     vector.set(origin, reader.number());
     last = origin;
   }
@@ -155,9 +163,9 @@ export function readQuestion(reader: ByteReader): DeltaQuestion {
     return origin > after && (upTo === undefined || origin <= upTo);
   };
   const isPending = scope === ALL_PENDING;
-  const isAboutAll = isPending || scope === ALL;
+  const coversAll = isPending || scope === ALL;
   const beyond = readBeyond(reader, vector);
-  return { turn, vector, beyond, covers, isAboutAll, isPending, after, upTo };
+  return { queryId, vector, beyond, covers, coversAll, isPending, after, upTo };
 }
 
 function readBeyond(reader: ByteReader, vector: VersionVector): Map<string, VersionRun[]> {

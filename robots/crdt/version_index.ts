@@ -1,0 +1,201 @@
+/**
+ * Indexes stored updates by origin and version, and tracks the contiguous prefix seen from each
+ * origin. The index finds the updates that a peer lacks without a full scan. Memory use is
+ * proportional to the state.
+ *
+ * @module
+ */
+import { InvalidValueError } from "../errors.ts";
+import type { VersionRun, Versioned, Versions } from "./entries.ts";
+import { pruneEnded, hasEnded, isEndedGenerations, lastGenerationIn } from "./generations.ts";
+import { type VersionVector, versionOf } from "./version_vector.ts";
+
+interface OriginIndex {
+  readonly keys: Map<number, string>;
+  last: number;
+}
+
+/** Version index for types whose updates are never superseded. */
+export class VersionIndex implements Versions {
+  readonly #stored = new Map<string, OriginIndex>();
+  readonly #seen = new Map<string, number>();
+
+  /** Records that the entry at `key` stores `version` of `origin`. */
+  add(origin: string, version: number, key: string): void {
+    let stored = this.#stored.get(origin);
+    if (stored === undefined) this.#stored.set(origin, (stored = { keys: new Map(), last: 0 }));
+    stored.keys.set(version, key);
+    stored.last = Math.max(stored.last, version);
+    this.markSeen(origin, version);
+  }
+
+  /** Records that the entry at `key` no longer stores `version` of `origin`. */
+  remove(origin: string, version: number, key: string): void {
+    const keys = this.#stored.get(origin)?.keys;
+    if (keys?.get(version) === key) keys.delete(version);
+  }
+
+  /**
+   * Extends the seen prefix of `origin` if `version` is next, whether or not the update is stored.
+   */
+  markSeen(origin: string, version: number): void {
+    if (version === versionOf(this.#seen, origin) + 1) this.markSeenUpTo(origin, version);
+  }
+
+  /** Marks all versions of `origin` up to `version` as seen. */
+  markSeenUpTo(origin: string, version: number): void {
+    if (version <= versionOf(this.#seen, origin)) return;
+    const { keys, last = 0 } = this.#stored.get(origin) ?? {};
+    let to = version;
+    while (to < last && keys!.has(to + 1)) to += 1;
+    this.#seen.set(origin, to);
+  }
+
+  /**
+   * Marks all of a node's generations up to `generation` as ended and fully seen. Generations
+   * without stored updates are removed from the index.
+   *
+   * @param ended The pseudo-origin for the node's ended generations.
+   */
+  forget(ended: string, generation: number): void {
+    if (generation <= versionOf(this.#seen, ended)) return;
+    this.#seen.set(ended, generation);
+    pruneEnded(this.#seen, this.#seen);
+    for (const [origin, { keys }] of this.#stored) {
+      if (keys.size === 0 && hasEnded(this.#seen, origin)) this.#stored.delete(origin);
+    }
+  }
+
+  /** Returns the version up to which all updates from `origin` have been seen. */
+  seenOf(origin: string): number {
+    return versionOf(this.#seen, origin);
+  }
+
+  /** Returns the highest version of `origin` ever stored. */
+  lastOf(origin: string): number {
+    return this.#stored.get(origin)?.last ?? 0;
+  }
+
+  /** Returns the key of the entry that stores `version` of `origin`. */
+  keyOf(origin: string, version: number): string | undefined {
+    return this.#stored.get(origin)?.keys.get(version);
+  }
+
+  /** Yields the stored updates of `origin` newer than `version`, in ascending order. */
+  *above(origin: string, version: number): Generator<[version: number, key: string]> {
+    const stored = this.#stored.get(origin);
+    if (stored === undefined) return;
+    const { keys, last } = stored;
+    let missing = 0;
+    for (let next = version + 1; next <= last; next++) {
+      const key = keys.get(next);
+      if (key !== undefined) yield [next, key];
+      else if (++missing > keys.size) {
+        // Sort the remaining versions instead of scanning: a huge forged version would stall the
+        // loop.
+        const far = [...keys].filter(([other]) => other > next);
+        yield* far.sort(([x], [y]) => x - y);
+        return;
+      }
+    }
+  }
+
+  seen(): VersionVector {
+    return new Map(this.#seen);
+  }
+
+  beyond(): VersionRun[] {
+    const runs: { origin: string; from: number; to: number }[] = [];
+    for (const origin of this.#origins()) {
+      let run: { origin: string; from: number; to: number } | undefined;
+      for (const [version] of this.above(origin, this.seenOf(origin))) {
+        if (run?.to === version - 1) run.to = version;
+        else runs.push((run = { origin, from: version, to: version }));
+      }
+    }
+    return runs;
+  }
+
+  *newer(remote: VersionVector): Generator<Versioned> {
+    for (const origin of this.#origins()) {
+      for (const [version, key] of this.above(origin, versionOf(remote, origin))) {
+        yield { origin, version, key };
+      }
+    }
+  }
+
+  highestReferenced(origin: string): number {
+    return this.lastOf(origin);
+  }
+
+  /** Ignores the peer's claim: for these types, only stored updates count as seen. */
+  adopt(_theirs: VersionVector): void {}
+
+  #origins(): string[] {
+    return [...this.#stored.keys()].sort();
+  }
+}
+
+/** Version index for types in which an update can be superseded and disappear from all replicas. */
+export class SupersedingVersionIndex extends VersionIndex {
+  readonly #own: string;
+  /** Highest referenced version per origin, including versions never stored locally. */
+  readonly #referenced = new Map<string, number>();
+
+  /** @param own Origin of local writes. @throws InvalidValueError if `own` is empty. */
+  constructor(own: string) {
+    super();
+    if (own === "") throw new InvalidValueError("node name must not be empty");
+    this.#own = own;
+  }
+
+  /**
+   * Returns the version for the next local write.
+   *
+   * @throws InvalidValueError if it would exceed 2^53 - 1.
+   */
+  nextOwn(): number {
+    const last = this.lastOf(this.#own);
+    if (last < Number.MAX_SAFE_INTEGER) return last + 1;
+    throw new InvalidValueError(
+      `cannot write: node "${this.#own}" has reached the maximum version ${last}`,
+    );
+  }
+
+  /** Records that `version` exists, according to a joined entry or to `origin` itself. */
+  markReferenced(origin: string, version: number): void {
+    if (version > versionOf(this.#referenced, origin)) this.#referenced.set(origin, version);
+  }
+
+  /** Returns the latest known generation of node `id` that is at most `upTo`, or 0. */
+  lastGenerationOf(id: string, upTo = Infinity): number {
+    return lastGenerationIn(this.#referenced, id, upTo);
+  }
+
+  override forget(ended: string, generation: number): void {
+    super.forget(ended, generation);
+    this.#referenced.set(ended, Math.max(generation, versionOf(this.#referenced, ended)));
+    pruneEnded(this.#referenced, this.#referenced);
+  }
+
+  override highestReferenced(origin: string): number {
+    return Math.max(this.lastOf(origin), this.#referenced.get(origin) ?? 0);
+  }
+
+  /**
+   * Adopts a peer's vector only up to the highest referenced version, so that an incorrect claim
+   * cannot hide later updates. The peer resends a correct claim until it is confirmed.
+   */
+  override adopt(remote: VersionVector): void {
+    for (const [origin, version] of remote) {
+      if (isEndedGenerations(origin)) {
+        if (hasEnded(new Map([[origin, version]]), this.#own)) this.markReferenced(origin, version);
+        else this.forget(origin, version);
+        continue;
+      }
+      // A peer cannot have seen writes that this node has not made yet.
+      const limit = origin === this.#own ? this.lastOf(origin) : this.highestReferenced(origin);
+      this.markSeenUpTo(origin, Math.min(version, limit));
+    }
+  }
+}

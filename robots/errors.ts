@@ -1,0 +1,20 @@
+/**
+ * Validation errors shared by all library modules. Match on the class or on `code`: both are
+ * stable, whereas messages may change between releases.
+ *
+ * @module
+ */
+
+/** An argument or option has the wrong type. */
+export class InvalidTypeError extends TypeError {
+  override readonly name = "InvalidTypeError";
+  /** Stable identifier of this error. */
+  readonly code = "ERR_INVALID_TYPE";
+}
+
+/** An argument or option has the right type but is malformed or out of range. */
+export class InvalidValueError extends RangeError {
+  override readonly name = "InvalidValueError";
+  /** Stable identifier of this error. */
+  readonly code = "ERR_INVALID_VALUE";
+}

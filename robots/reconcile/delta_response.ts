@@ -1,0 +1,219 @@
+/**
+ * Builds delta responses: the entries that a peer lacks, oldest first per origin, plus claims
+ * (delta_part.ts).
+ *
+ * ## Fairness
+ *
+ * The byte budget is split evenly among the origins with missing entries, and unused budget carries
+ * over to later origins. A large backlog from one origin therefore cannot starve the others. Of the
+ * two orderings in van Renesse et al., this is closer to scuttle-breadth.
+ *
+ * @module
+ */
+import { numberBytes } from "../crdt/bytes.ts";
+import type { Entries, VersionRun, Versions } from "../crdt/entries.ts";
+import { isEndedGenerations } from "../crdt/generations.ts";
+import { type VersionVector, versionOf } from "../crdt/version_vector.ts";
+import type { DeltaQuery, DottedVersionVector } from "./delta_query.ts";
+import { type DeltaPart, originFits, PartPacker, textBytes } from "./delta_part.ts";
+
+export interface DeltaResponse {
+  readonly parts: DeltaPart[];
+  /** Whether the response was truncated, in which case the peer should query again. */
+  readonly isTruncated: boolean;
+  /** Whether the parts contain every local entry that the peer lacks. */
+  readonly isComplete: boolean;
+}
+
+const CLAIM_BYTES_MAX = 8 + 8;
+
+/** Returns the queried origins for which the peer is behind, sorted by name. */
+function findMissingRemotely(query: DeltaQuery, versions: Versions): string[] {
+  const { vector, beyond, covers, after } = query;
+  const lacked = new Set<string>();
+  for (const [origin, version] of versions.seen()) {
+    if (version > versionOf(vector, origin)) lacked.add(origin);
+  }
+  for (const { origin, from, to } of versions.beyond()) {
+    const lowest = Math.max(from, versionOf(vector, origin) + 1);
+    if (to >= lowest && !within(beyond.get(origin), lowest, to)) lacked.add(origin);
+  }
+  // Ended generations are absent from the vector and can only be found through their stored
+  // entries. They sort after their pseudo-origin, possibly on a later page.
+  if (
+    [...lacked].some((origin) => isEndedGenerations(origin) && (covers(origin) || after !== ""))
+  ) {
+    for (const { origin, version } of versions.newer(vector)) {
+      if (!within(beyond.get(origin), version, version)) lacked.add(origin);
+    }
+  }
+  return [...lacked].filter((origin) => covers(origin) && originFits(origin)).sort();
+}
+
+/** Returns the origins in `remote` for which the local replica is behind, sorted by name. */
+export function findMissingLocally(
+  remote: DottedVersionVector,
+  local: DottedVersionVector,
+): string[] {
+  return [...remote.vector.keys()].filter((origin) => {
+    const version = versionOf(local.vector, origin);
+    if (versionOf(remote.vector, origin) > version) return true;
+    return remote.beyond.get(origin)?.some(({ from, to }) => {
+      const lowest = Math.max(from, version + 1);
+      return to >= lowest && !within(local.beyond.get(origin), lowest, to);
+    });
+  });
+}
+
+/** Builds a response to `query` with at most `partsMax` parts of up to `bytesMax` bytes each. */
+export function buildResponse(
+  query: DeltaQuery,
+  state: Entries,
+  versions: Versions,
+  bytesMax: number,
+  partsMax: number,
+): DeltaResponse {
+  const lacked = findMissingRemotely(query, versions);
+  const seen = versions.seen();
+  const packer = new PartPacker(bytesMax, partsMax);
+  const share = (packer.partBytesMax * partsMax) / Math.max(1, lacked.length);
+  const responses = lacked.map((origin) => new OriginResponse(origin, query, seen, packer));
+  let at = 0;
+  const finishBefore = (origin: string | undefined): void => {
+    while (at < lacked.length && lacked[at] !== origin) responses[at++]!.finish();
+  };
+  for (const { origin, version, key } of versions.newer(floorOf(query, versions, lacked))) {
+    finishBefore(origin);
+    responses[at]!.offer(version, () => state.entry(key)!, share * (at + 1));
+  }
+  finishBefore(undefined);
+  return {
+    parts: packer.finish(),
+    isTruncated: responses.some(({ isTruncated }) => isTruncated),
+    isComplete:
+      !responses.some(({ isTruncated, hasSkipped }) => isTruncated || hasSkipped) &&
+      allOriginsFit(versions),
+  };
+}
+
+/**
+ * Returns a lower bound that selects only the entries of `lacked` origins that the peer has not
+ * seen.
+ */
+function floorOf({ vector }: DeltaQuery, versions: Versions, lacked: readonly string[]) {
+  const floor = new Map<string, number>();
+  for (const origin of versions.seen().keys()) floor.set(origin, Number.MAX_SAFE_INTEGER);
+  for (const { origin } of versions.beyond()) floor.set(origin, Number.MAX_SAFE_INTEGER);
+  for (const origin of lacked) {
+    if (!isEndedGenerations(origin)) floor.set(origin, versionOf(vector, origin));
+  }
+  return floor;
+}
+
+/** Returns whether every origin name is within the size limit. */
+function allOriginsFit(versions: Versions): boolean {
+  for (const origin of versions.seen().keys()) if (!originFits(origin)) return false;
+  return versions.beyond().every(({ origin }) => originFits(origin));
+}
+
+/** Builds one origin's share of a response. Versions must be offered in ascending order. */
+class OriginResponse {
+  readonly origin: string;
+  readonly #packer: PartPacker;
+  readonly #peerRuns: readonly VersionRun[] | undefined;
+  /** Version up to which the responder has seen every update. */
+  readonly #seen: number;
+  readonly #claimBytes: number;
+  /** Index of the part in which space for a claim is reserved. */
+  #reserved = -1;
+  /**
+   * The current part contains every entry that the peer lacks in the range (`#from`, `#reached`].
+   */
+  #from: number;
+  #reached: number;
+  #hasGap = false;
+  #isTruncated = false;
+  #hasSkipped = false;
+
+  constructor(origin: string, query: DeltaQuery, seen: VersionVector, packer: PartPacker) {
+    this.origin = origin;
+    this.#packer = packer;
+    this.#peerRuns = query.beyond.get(origin);
+    this.#seen = versionOf(seen, origin);
+    this.#claimBytes = textBytes(origin) + CLAIM_BYTES_MAX;
+    this.#from = versionOf(query.vector, origin);
+    this.#reached = this.#from;
+  }
+
+  /** Whether entries remain for a later response. */
+  get isTruncated(): boolean {
+    return this.#isTruncated;
+  }
+
+  /** Whether an oversized entry was skipped. No versions from that entry onward can be claimed. */
+  get hasSkipped(): boolean {
+    return this.#hasSkipped;
+  }
+
+  /**
+   * Adds the entry if the peer lacks it and fewer than `allowance` bytes of the response are used.
+   */
+  offer(version: number, entryOf: () => Uint8Array, allowance: number): void {
+    if (this.#isTruncated) return;
+    if (!within(this.#peerRuns, version, version)) {
+      if (this.#packer.used >= allowance) {
+        this.#isTruncated = true;
+        return;
+      }
+      const entry = entryOf();
+      const bytes = entry.length + numberBytes(entry.length);
+      if (bytes + this.#claimBytes > this.#packer.partBytesMax) {
+        this.#hasSkipped = true;
+        return;
+      }
+      if (!this.#reserveSpace(bytes)) return;
+      this.#packer.add(entry, bytes);
+    }
+    if (this.#hasSkipped) return;
+    if (version !== this.#reached + 1) this.#hasGap = true;
+    this.#reached = version;
+  }
+
+  /** Emits the final claim after the last version has been offered. */
+  finish(): void {
+    const isComplete = !this.#isTruncated && !this.#hasSkipped;
+    const to = isComplete ? Math.max(this.#reached, this.#seen) : this.#reached;
+    // A claim that extends past the last entry may still need space reserved.
+    if (to <= this.#reached || this.#reserveSpace(0)) this.#claim(to);
+  }
+
+  #reserveSpace(bytes: number): boolean {
+    const packer = this.#packer;
+    if (packer.fits(this.#reserved === packer.part ? bytes : bytes + this.#claimBytes)) {
+      if (this.#reserved !== packer.part) packer.reserve(this.#claimBytes);
+    } else {
+      this.#claim(this.#reached);
+      if (!packer.next()) {
+        this.#isTruncated = true;
+        return false;
+      }
+      packer.reserve(this.#claimBytes);
+    }
+    this.#reserved = packer.part;
+    return true;
+  }
+
+  #claim(end: number): void {
+    const to = Math.min(end, this.#seen);
+    if (to > this.#from && (this.#hasGap || to > this.#reached)) {
+      this.#packer.claim({ origin: this.origin, from: this.#from, to });
+    }
+    this.#from = this.#reached;
+    this.#hasGap = false;
+  }
+}
+
+/** Returns whether a single run contains the inclusive range from `from` to `to`. */
+function within(runs: readonly VersionRun[] | undefined, from: number, to: number): boolean {
+  return runs?.some((run) => run.from <= from && to <= run.to) === true;
+}
