@@ -1,29 +1,32 @@
 /**
- * The time by which a cluster gives stamps: that of its fastest clock, as far as news of it has come.
- * The clock of a node may count from its start, so one that was started an hour later would be an hour
- * behind: its writes would lose against those of others that it has not seen, or win over them without
- * being later (hybrid_logical_clock.ts).
+ * A clock for timestamps that follows the fastest clock observed in the cluster.
+ *
+ * A node's local clock may count from its own start, so a node started an hour later would be an
+ * hour behind. Its writes would then lose to older concurrent writes, or beat newer ones (see
+ * hybrid_logical_clock.ts).
  *
  * @module
  */
 
-/** Never decreases as long as the underlying clock does not. */
+/** Cluster time. Monotonic if the local clock is monotonic. */
 export class ClusterClock {
   readonly #localMs: () => number;
-  #aheadMs = 0;
+  #offsetMs = 0;
 
-  /** @param localMs The clock of this node, milliseconds. */
+  /** @param localMs The local clock, in milliseconds. */
   constructor(localMs: () => number) {
     this.#localMs = localMs;
   }
 
   now(): number {
-    return this.#localMs() + this.#aheadMs;
+    return this.#localMs() + this.#offsetMs;
   }
 
-  /** A peer's time when it sent something that came just now. What is no time is left out. */
-  observe(theirsMs: unknown): void {
-    if (typeof theirsMs !== "number" || !Number.isFinite(theirsMs)) return;
-    this.#aheadMs = Math.max(this.#aheadMs, theirsMs - this.#localMs());
+  /**
+   * Advances the clock to a timestamp received from a peer. Ignores anything but finite numbers.
+   */
+  observe(remoteMs: unknown): void {
+    if (typeof remoteMs !== "number" || !Number.isFinite(remoteMs)) return;
+    this.#offsetMs = Math.max(this.#offsetMs, remoteMs - this.#localMs());
   }
 }

@@ -1,22 +1,22 @@
 /**
- * Replicates a data type of crdt/ with the engine, over the messages of a node or any transport,
- * until all nodes hold the same state. New entries are pushed to the others soon; and every period a
- * node greets a random one of them, so that entries that were lost or cut off are found and sent.
+ * Replicates a CRDT over node messages or any transport until all nodes converge. New entries are
+ * pushed to peers after a short delay. Once per period, each node also runs anti-entropy with a
+ * random peer to recover entries lost to drops or partitions.
  *
- * **What it costs.** Without writes a cluster of n nodes sends n greetings a period and nothing
- * else: at 500 ms and five nodes 10 messages a second. They need no answer, because the states are
- * equal. New entries cost a message for each peer and batch: all writes within `pushMs` are
- * combined.
+ * **Cost.** An idle cluster of n nodes sends n sync requests per period, which need no response: 10
+ * messages per second for five nodes at 500 ms. Writes cost one message per peer per batch, where a
+ * batch is all writes within `pushMs`.
  *
  * @module
  */
+import { InvalidValueError } from "../errors.ts";
 import type { Entries } from "../crdt/entries.ts";
 import type { RobotId } from "../engine/ids.ts";
 import { randomBelow } from "../engine/random.ts";
 import { Robot } from "../engine/robot.ts";
 import { Roster } from "../engine/roster.ts";
 import { SYNC_CODEC } from "../engine/state_replica.ts";
-import type { Cancel, Environment } from "../engine/surroundings.ts";
+import type { Cancel, Environment } from "../engine/environment.ts";
 import type { Node } from "../node/node.ts";
 import type { StrategyName } from "../reconcile/strategy.ts";
 import { Driver } from "../runtime/driver.ts";
@@ -28,72 +28,83 @@ import { ClusterClock } from "./cluster_clock.ts";
 import { GossipReplica } from "./gossip_replica.ts";
 import { NodeTransport, RobotNames } from "./node_transport.ts";
 
-/** Half a second after a partition has healed a cluster of five is whole again, mostly. */
+/** At this interval, five nodes usually converge within half a second after a partition heals. */
 export const PERIOD_MS_DEFAULT = 500;
 
-/** Long enough to combine hundreds of writes a second, and not noticeable. */
+/** Long enough to batch writes at hundreds per second without adding noticeable latency. */
 export const PUSH_MS_DEFAULT = 20;
 
-/** Lives are numbered by chance from 1 to this: the field is an unsigned 32-bit integer. */
+/** Generations are random numbers from 1 to this limit; the wire field is a uint32. */
 const GENERATION_MAX = 2 ** 32 - 1;
 
-/** Refused messages that are logged. */
-const REFUSALS_LOGGED_MAX = 20;
+/** Maximum number of rejected messages to log. */
+const REJECTIONS_LOGGED_MAX = 20;
 
+/**
+ * Options for push gossip and anti-entropy (Demers et al. 1987, "Epidemic Algorithms for Replicated
+ * Database Maintenance").
+ */
 export interface GossipOptions {
-  /** Between two greetings of a node. @default 500 */
+  /** Anti-entropy interval in milliseconds. @default 500 */
   readonly periodMs?: number;
-  /** How long news wait for company. 0: not beyond the moment. @default 20 */
+  /** Time to batch new entries before pushing them, in milliseconds. May be 0. @default 20 */
   readonly pushMs?: number;
   /**
-   * How many random peers new entries are pushed to; they push them on if these are not all.
-   * @default all
+   * Number of random peers that new entries are pushed to. If this does not cover all peers,
+   * recipients forward the entries.
+   *
+   * @default all peers
    */
   readonly fanout?: number;
-  /** How differences are found. `auto` sees every one of them. @default "auto" */
+  /** Reconciliation strategy. `auto` detects every kind of difference. @default "auto" */
   readonly strategy?: StrategyName;
   /**
-   * Whether the state outlives a kill, on the disk of the node: what was merged at once, what is written
-   * here when it is pushed. @default false
+   * Persists the state on the node's disk: remote entries when they are merged, local entries when
+   * they are pushed.
+   *
+   * @default false
    */
-  readonly isKept?: boolean;
+  readonly isPersistent?: boolean;
 }
 
-/** What a replica gossips with. */
+/** The runtime dependencies of a gossiping replica. */
 export interface GossipEnvironment extends Environment {
   readonly transport: Transport;
-  /** Everybody, this robot too. */
+  /** IDs of all robots, including the local one. */
   readonly robots: readonly RobotId[];
-  /** Calls `action` again and again, first after one period. */
+  /** Calls `action` every `periodMs`, starting after the first period. */
   readonly every: (periodMs: number, action: () => void) => Cancel;
-  /** Where the state is kept. */
+  /** Journal in which to persist the state. */
   readonly journal?: Journal;
-  /** A line for people. */
+  /** Logs a human-readable line. */
   readonly log: (text: string) => void;
-  /** Called later, once for many, when something of others has changed the state. */
+  /** Called asynchronously after remote changes are merged. Calls are coalesced. */
   readonly changed?: () => void;
 }
 
+/** A handle to a running replication. */
 export interface Gossip {
+  /** The replica that wraps the replicated state. */
   readonly replica: GossipReplica;
-  /** The time for stamps, milliseconds. */
+  /** Returns the time to use for write timestamps, in milliseconds. */
   now(): number;
   /**
-   * Writes new entries to the disk and pushes them without waiting, for example before an
-   * acknowledgement that must survive this node.
+   * Persists and pushes new entries immediately, for example before acknowledging a write that must
+   * survive a crash of this node.
    */
   push(): void;
-  /** Ends the gossip: no message is sent or handled any more, and the transport is closed. */
+  /** Stops replication and closes the transport. */
   stop(): Promise<void>;
 }
 
 /**
- * Keeps `state` the same at all nodes of `node`. It must have no other watcher, and each life of a node
- * must write under a name of its own (incarnation_name.ts), unless its writes need no name.
+ * Replicates `state` across the cluster of `node`. The state must have no other watcher. If its
+ * writes carry a writer name, each generation must use a unique one (see generation_name.ts).
  *
- * @throws RangeError when the strategy cannot reconcile this type, or an option makes no sense.
+ * @throws InvalidValueError if an option is invalid or the strategy does not support this data
+ *   type.
  */
-export function gossiping(node: Node, state: Entries, options: GossipOptions = {}): Gossip {
+export function startGossip(node: Node, state: Entries, options: GossipOptions = {}): Gossip {
   const clock = new ClusterClock(() => node.now());
   const names = new RobotNames(node.ids);
   const environment = {
@@ -104,12 +115,12 @@ export function gossiping(node: Node, state: Entries, options: GossipOptions = {
     after: node.after.bind(node),
     every: node.every.bind(node),
     log: node.log.bind(node),
-    ...(options.isKept && { journal: new DiskJournal(node.disk, "entries") }),
+    ...(options.isPersistent && { journal: new DiskJournal(node.disk, "entries") }),
   };
   return gossipOver(environment, state, options);
 }
 
-/** As {@linkcode gossiping}, over any transport. */
+/** Like {@linkcode startGossip}, but over any transport. */
 export function gossipOver(
   environment: GossipEnvironment,
   state: Entries,
@@ -118,60 +129,60 @@ export function gossipOver(
   const { robots, random, after, every, journal, changed } = environment;
   const { periodMs = PERIOD_MS_DEFAULT, pushMs = PUSH_MS_DEFAULT } = options;
   const { strategy = "auto" } = options;
-  atLeast("periodMs", periodMs, 1);
-  atLeast("pushMs", pushMs, 0);
-  atLeast("fanout", options.fanout ?? 1, 1);
+  checkMinimum("periodMs", periodMs, 1);
+  checkMinimum("pushMs", pushMs, 0);
+  checkMinimum("fanout", options.fanout ?? 1, 1);
   const peers = robots.length - 1;
   const fanout = Math.min(options.fanout ?? peers, peers);
-  let pushing: Cancel | undefined;
-  let changing: Cancel | undefined;
+  let cancelPush: Cancel | undefined;
+  let cancelNotify: Cancel | undefined;
   const replica = new GossipReplica(state, {
     strategy,
     ...(journal && { journal }),
     forwards: () => fanout < peers,
-    // Later, because the state is being changed.
-    onNews: () => {
-      if (peers > 0) pushing ??= after(pushMs, push);
+    // Defer the push, because this callback runs in the middle of a state change.
+    onPending: () => {
+      if (peers > 0) cancelPush ??= after(pushMs, push);
     },
     ...(changed && {
       onMerged: () => {
-        changing ??= after(0, () => {
-          changing = undefined;
+        cancelNotify ??= after(0, () => {
+          cancelNotify = undefined;
           changed();
         });
       },
     }),
   });
-  const driver = driverFor(environment, replica, fanout);
+  const driver = startDriver(environment, replica, fanout);
   const push = (): void => {
-    pushing?.();
-    pushing = undefined;
+    cancelPush?.();
+    cancelPush = undefined;
     if (replica.pushNext()) driver.tick();
   };
-  const greet = (): void => {
-    replica.converseNext(randomBelow(random, fanout));
+  const sync = (): void => {
+    replica.syncNext(randomBelow(random, fanout));
     driver.tick();
   };
   const cancels: Cancel[] = [];
   if (peers > 0) {
-    // A life that begins may be one that forgot everything. The next are at different times everywhere.
-    cancels.push(after(0, greet));
-    cancels.push(after(random() * periodMs, () => void cancels.push(every(periodMs, greet))));
+    // Sync immediately, since a restart may have lost the state. Stagger later rounds across nodes.
+    cancels.push(after(0, sync));
+    cancels.push(after(random() * periodMs, () => void cancels.push(every(periodMs, sync))));
   }
   return {
     replica,
     now: environment.nowMs,
     push,
     stop() {
-      pushing?.();
-      changing?.();
+      cancelPush?.();
+      cancelNotify?.();
       for (const cancel of cancels) cancel();
       return driver.stop();
     },
   };
 }
 
-function driverFor(
+function startDriver(
   { transport, robots, nowMs, random, log }: GossipEnvironment,
   replica: GossipReplica,
   fanout: number,
@@ -180,7 +191,7 @@ function driverFor(
   const generation = 1 + randomBelow(random, GENERATION_MAX);
   const robot = new Robot({ id, generation, replica, fanout, quietMs: Infinity, nowMs: nowMs() });
   robot.setPeers(new Roster(robots));
-  let refusals = 0;
+  let rejections = 0;
   const driver = new Driver({
     robot,
     codec: SYNC_CODEC,
@@ -189,19 +200,19 @@ function driverFor(
     random,
     events: new EventBuffer(id, generation, id),
     quarantine(evidence, reason, source) {
-      refusals += 1;
-      if (refusals > REFUSALS_LOGGED_MAX) return;
-      log(`refused gossip of ${source}: ${reason} (${evidence.length} bytes)`);
+      rejections += 1;
+      if (rejections > REJECTIONS_LOGGED_MAX) return;
+      log(`rejected gossip from ${source}: ${reason} (${evidence.length} bytes)`);
     },
     done: () => {},
-    panic: (violation) => log(`gossip has ended: ${violation.message}`),
+    panic: (violation) => log(`gossip stopped: ${violation.message}`),
     failed: (error) => log(`cannot send gossip: ${String(error)}`),
   });
   void driver.start();
   return driver;
 }
 
-function atLeast(name: string, value: number, least: number): void {
-  if (value >= least) return;
-  throw new RangeError(`cannot gossip because ${name} must be >= ${least}: got ${value}`);
+function checkMinimum(name: string, value: number, min: number): void {
+  if (value >= min) return;
+  throw new InvalidValueError(`${name} must be at least ${min}, got ${value}`);
 }

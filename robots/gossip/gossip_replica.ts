@@ -1,11 +1,10 @@
 /**
- * A replica of any data type that spreads in two ways: it pushes new entries as they are (rumors),
- * and regularly starts a sync session with a peer that finds all that is missing (anti-entropy).
- * Rumors are quick and may get lost; sync sessions repair that (Demers et al. 1987, "Epidemic
- * Algorithms for Replicated Database Maintenance").
+ * A replica that spreads any CRDT in two ways: it pushes new entries (rumor mongering) and
+ * periodically reconciles with a peer (anti-entropy). Pushes are fast but may be lost; anti-entropy
+ * repairs the losses (Demers et al. 1987, "Epidemic Algorithms for Replicated Database
+ * Maintenance").
  *
- * A robot begins an exchange with peers at each tick. Before the tick, the caller chooses one of
- * the two.
+ * Each robot tick starts an exchange. The caller selects the kind before the tick.
  *
  * @module
  */
@@ -21,7 +20,7 @@ import { entryMessages, isOpening } from "../reconcile/entry_transfer.ts";
 import { MESSAGE_BYTES_MAX } from "../transport/transport.ts";
 import { EntryJournal } from "./entry_journal.ts";
 
-/** The size of the engine's envelope. */
+/** Bytes reserved for the engine's envelope. */
 const ENVELOPE_BYTES = 256;
 
 const LIMITS = {
@@ -29,59 +28,63 @@ const LIMITS = {
   burstMessagesMax: BURST_MESSAGES_MAX,
 };
 
-/** Entries that fill more of a message are some of many, and the peer will send the others. */
+/** An update of at least this size is treated as part of a bulk transfer. */
 const BULK_BYTES = LIMITS.messageBytesMax / 2;
 
-/** After a silence of as long others are asked for the rest. */
+/** If a bulk transfer stalls for this long, syncing with other peers resumes. */
 const BULK_PAUSE_MS = 1000;
 
 export interface GossipReplicaOptions {
-  /** How sync sessions begin. @default "auto" */
+  /** Reconciliation strategy for sync sessions. @default "auto" */
   readonly strategy?: SyncOptions["strategy"];
   /**
-   * Entries are written here before they are sent; `state` begins with those that are there.
-   * @default nowhere
+   * Journal that restores `state` at startup and records entries before they are sent.
+   *
+   * @default none
    */
   readonly journal?: Journal;
-  /** Whether what was learned of others is news, too: needed unless news go to all. @default never */
+  /**
+   * Whether to forward entries received from peers. Required unless pushes reach all peers.
+   *
+   * @default never
+   */
   readonly forwards?: () => boolean;
-  /** Called with the key of each entry that has come, gone or changed; must not change the state. */
+  /** Called with the key of each added, updated or removed entry. Must not modify the state. */
   readonly onChange?: (key: string) => void;
-  /** Called when there is news that was not there; must not change the state. */
-  readonly onNews?: () => void;
-  /** Called when something was learned of others; must not change the state. */
+  /** Called when the push queue becomes non-empty. Must not modify the state. */
+  readonly onPending?: () => void;
+  /** Called after remote entries are merged. Must not modify the state. */
   readonly onMerged?: () => void;
 }
 
-/** The purpose of the next tick. */
+/** The kind of exchange that the next tick starts. */
 type Round =
   | { readonly kind: "push"; readonly messages: readonly Uint8Array[] }
-  /** Only with the peer that is begun with after so many others. */
-  | { readonly kind: "converse"; readonly after: number };
+  /** Syncs with a single peer, identified by its index among the peers selected for the tick. */
+  | { readonly kind: "sync"; readonly peerIndex: number };
 
 export class GossipReplica extends StateReplica<Entries> {
   readonly #forwards: () => boolean;
   readonly #journal: EntryJournal | undefined;
   readonly #onMerged: (() => void) | undefined;
-  /** The slots of entries that were not pushed. Replaced entries are removed. */
-  readonly #news = new Set<number>();
+  /** Slots of the entries waiting to be pushed. Superseded entries are removed. */
+  readonly #pending = new Set<number>();
   #isMerging = false;
   #round: Round = { kind: "push", messages: [] };
-  #begun = 0;
-  /** The peer that sends many entries, and when the last ones came. */
+  #peersVisited = 0;
+  /** Sender of the current bulk transfer and the time of its last message. */
   #bulk: { readonly from?: RobotId; readonly atMs: number } = { atMs: -Infinity };
 
   /**
-   * @param state Its present entries are not pushed; anti-entropy finds them. It must have no other
-   * watcher.
-   * @throws RangeError when the strategy cannot reconcile this type.
+   * @param state Must have no other watcher. Its existing entries spread by anti-entropy only.
+   * @throws InvalidValueError if the strategy does not support this data type.
    */
   constructor(state: Entries, options: GossipReplicaOptions = {}) {
     const {
       strategy = "auto",
       journal,
       forwards = () => false,
-      onNews = () => {},
+      onPending = () => {},
       onChange,
     } = options;
     super(state, { strategy, ...LIMITS });
@@ -90,42 +93,42 @@ export class GossipReplica extends StateReplica<Entries> {
     this.#journal = journal && new EntryJournal(journal, this.reconcilable);
     const { index } = this.reconcilable;
     if (onChange !== undefined) {
-      const tell = (slot: number): void => onChange(index.keyAt(slot)!);
-      index.follow({ filled: tell, emptied: tell });
+      const notify = (slot: number): void => onChange(index.keyAt(slot)!);
+      index.subscribe({ filled: notify, emptied: notify });
     }
-    index.follow({
+    index.subscribe({
       filled: (slot) => {
         if (this.#isMerging && !this.#forwards()) return;
-        this.#news.add(slot);
-        if (this.#news.size === 1) onNews();
+        this.#pending.add(slot);
+        if (this.#pending.size === 1) onPending();
       },
-      emptied: (slot) => void this.#news.delete(slot),
+      emptied: (slot) => void this.#pending.delete(slot),
     });
   }
 
-  /** Equal for equal states. */
+  /** Digest of the state. Equal states have equal digests. */
   get digest(): StateDigest {
     const { count, digest } = this.reconcilable.index;
     return { count, digest };
   }
 
-  /** Entries that were not pushed. */
-  get newsCount(): number {
-    return this.#news.size;
+  /** Number of entries waiting to be pushed. */
+  get pendingCount(): number {
+    return this.#pending.size;
   }
 
   /**
-   * The next tick pushes new entries, as many as a burst of messages can carry; sync sessions find
-   * the rest. They are in the journal when this returns.
+   * Journals new entries and makes the next tick push as many as fit in one burst. Anti-entropy
+   * delivers the rest.
    *
-   * @param isAlone Whether nobody is there: they are old news for whoever comes.
-   * @returns Whether there are any.
+   * @param isAlone If true, clears the queue instead; future peers will catch up by anti-entropy.
+   * @returns Whether there is anything to push.
    */
   pushNext(isAlone = false): boolean {
     this.#journal?.save();
     const { auto } = STRATEGY_CODES;
-    const messages = isAlone ? [] : entryMessages(this.reconcilable, auto, this.#news, LIMITS);
-    this.#news.clear();
+    const messages = isAlone ? [] : entryMessages(this.reconcilable, auto, this.#pending, LIMITS);
+    this.#pending.clear();
     this.#round = { kind: "push", messages };
     return messages.length > 0;
   }
@@ -138,21 +141,21 @@ export class GossipReplica extends StateReplica<Entries> {
     this.#journal?.save();
   }
 
-  /** {@linkcode EntryJournal.rewrite} */
+  /** Compacts the journal, if there is one; see {@linkcode EntryJournal.rewrite}. */
   rewriteJournal(): Promise<void> {
     return this.#journal?.rewrite() ?? Promise.resolve();
   }
 
-  /** The next tick starts a sync session with one peer. */
-  converseNext(after: number): void {
-    this.#round = { kind: "converse", after };
-    this.#begun = 0;
+  /** Makes the next tick start a sync session with the selected peer at `peerIndex`. */
+  syncNext(peerIndex: number): void {
+    this.#round = { kind: "sync", peerIndex };
+    this.#peersVisited = 0;
   }
 
   override begin(peer: RobotId, nowMs: number): readonly Uint8Array[] {
     if (this.#round.kind === "push") return this.#round.messages;
-    this.#begun += 1;
-    const isChosen = this.#begun === this.#round.after + 1;
+    this.#peersVisited += 1;
+    const isChosen = this.#peersVisited === this.#round.peerIndex + 1;
     return isChosen && this.#provider(nowMs) === undefined ? super.begin(peer, nowMs) : [];
   }
 
@@ -175,7 +178,7 @@ export class GossipReplica extends StateReplica<Entries> {
     }
   }
 
-  /** Who is sending many entries: others would only send the same, so they are not asked. */
+  /** Returns the sender of an active bulk transfer. Other peers would only send duplicates. */
   #provider(nowMs: number): RobotId | undefined {
     return Math.abs(nowMs - this.#bulk.atMs) < BULK_PAUSE_MS ? this.#bulk.from : undefined;
   }

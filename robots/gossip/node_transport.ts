@@ -1,6 +1,6 @@
 /**
- * The engine's messages as messages of nodes: bytes in base64, best effort. Losses are not
- * detected.
+ * Carries engine messages as base64 inside node messages. Delivery is best effort, and losses are
+ * not detected.
  *
  * ```text
  * {type: "gossip", bytes: "Cg…", at: 1234}      at: the sender's time (cluster_clock.ts), ms
@@ -8,32 +8,35 @@
  *
  * @module
  */
+import { InvalidValueError } from "../errors.ts";
 import { isRobotId, type RobotId, robotId } from "../engine/ids.ts";
 import { stringifyJson } from "../engine/json.ts";
 import type { Message } from "../node/message.ts";
 import type { Node } from "../node/node.ts";
 import {
   MESSAGE_BYTES_MAX,
-  oversize,
+  messageTooLargeError,
   type Transport,
-  TransportClosed,
+  TransportClosedError,
   type TransportHandlers,
 } from "../transport/transport.ts";
 import type { ClusterClock } from "./cluster_clock.ts";
 
-export const GOSSIP_TYPE = "gossip";
+const GOSSIP_TYPE = "gossip";
 
-/** Of the largest message, in base64. */
+/** Base64 length of the largest message. */
 const TEXT_CHARS_MAX = 4 * Math.ceil(MESSAGE_BYTES_MAX / 3);
 
 const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;
 
-/** Maps the names of nodes to those of robots, and back. */
+/** Two-way mapping between node IDs and robot IDs. */
 export class RobotNames {
   readonly #robots = new Map<string, RobotId>();
   readonly #nodes = new Map<RobotId, string>();
 
-  /** @param nodes All of them. Should one have a name that no robot can have, they are numbered. */
+  /**
+   * @param nodes All node IDs. If any is not a valid robot ID, all nodes get numbered robot IDs.
+   */
   constructor(nodes: readonly string[]) {
     const areNames = nodes.every(isRobotId);
     for (const [position, node] of [...nodes].sort().entries()) {
@@ -43,12 +46,12 @@ export class RobotNames {
     }
   }
 
-  /** All robots, in the same order at every node. */
+  /** All robot IDs, in the same order on every node. */
   get robots(): RobotId[] {
     return [...this.#nodes.keys()];
   }
 
-  /** `undefined` for unknown nodes. */
+  /** Returns the robot ID of a node, or `undefined` if the node is unknown. */
   robotOf(node: string): RobotId | undefined {
     return this.#robots.get(node);
   }
@@ -66,11 +69,11 @@ export class NodeTransport implements Transport {
   #handlers: TransportHandlers | undefined;
   #isClosed = false;
 
-  /** @param names Those of all nodes, including this one. */
+  /** @param names ID mapping for all nodes, including the local one. */
   constructor(node: Pick<Node, "id" | "on" | "send">, names: RobotNames, clock: ClusterClock) {
     const self = names.robotOf(node.id);
     if (self === undefined)
-      throw new RangeError(`cannot gossip because no robot is named ${node.id}`);
+      throw new InvalidValueError(`cannot start gossip: node ${node.id} is not in the cluster`);
     this.self = self;
     this.#node = node;
     this.#names = names;
@@ -78,28 +81,28 @@ export class NodeTransport implements Transport {
   }
 
   start(handlers: TransportHandlers): Promise<void> {
-    if (this.#isClosed) return Promise.reject(new TransportClosed(this.self));
+    if (this.#isClosed) return Promise.reject(new TransportClosedError(this.self));
     this.#handlers = handlers;
     this.#node.on(GOSSIP_TYPE, (message) => this.#receive(message));
     return Promise.resolve();
   }
 
   send(to: RobotId, bytes: Uint8Array): Promise<void> {
-    if (this.#isClosed) return Promise.reject(new TransportClosed(this.self));
-    if (bytes.length > MESSAGE_BYTES_MAX) return Promise.reject(oversize(bytes.length));
+    if (this.#isClosed) return Promise.reject(new TransportClosedError(this.self));
+    if (bytes.length > MESSAGE_BYTES_MAX) return Promise.reject(messageTooLargeError(bytes.length));
     const node = this.#names.nodeOf(to);
     if (node !== undefined) {
       const { buffer, byteOffset, byteLength } = bytes;
       const text = Buffer.from(buffer, byteOffset, byteLength).toString("base64");
-      // Rounded up, so that no stamp that goes with it lies beyond.
+      // Round up so that no timestamp inside the message is later than `at`.
       const at = Math.ceil(this.#clock.now());
       this.#node.send(node, { type: GOSSIP_TYPE, bytes: text, at });
     }
     return Promise.resolve();
   }
 
-  /** A message is delivered at once and is nowhere after that. */
-  forget(): Promise<void> {
+  /** Does nothing: this transport never stores or redelivers messages. */
+  discard(): Promise<void> {
     return Promise.resolve();
   }
 
@@ -111,7 +114,10 @@ export class NodeTransport implements Transport {
 
   #receive({ src, body: { bytes: text, at } }: Message): void {
     if (this.#handlers === undefined) return;
-    const problem = this.#names.robotOf(src) === undefined ? "its sender is no node" : flaw(text);
+    const problem =
+      this.#names.robotOf(src) === undefined
+        ? "sender is not a cluster node"
+        : validatePayload(text);
     if (problem !== undefined) {
       const evidence = new TextEncoder().encode(stringifyJson(text));
       this.#handlers.malformed(evidence, problem, src);
@@ -122,9 +128,9 @@ export class NodeTransport implements Transport {
   }
 }
 
-/** Why a text is not the base64 of a message. */
-function flaw(text: unknown): string | undefined {
-  if (typeof text !== "string") return "its bytes are no text";
-  if (text.length > TEXT_CHARS_MAX) return `more than ${MESSAGE_BYTES_MAX} bytes`;
-  return BASE64.test(text) ? undefined : "its bytes are not base64";
+/** Returns the reason why `text` is not a valid base64 message, or `undefined` if it is valid. */
+function validatePayload(text: unknown): string | undefined {
+  if (typeof text !== "string") return "bytes field is not a string";
+  if (text.length > TEXT_CHARS_MAX) return `message exceeds ${MESSAGE_BYTES_MAX} bytes`;
+  return BASE64.test(text) ? undefined : "bytes field is not valid base64";
 }

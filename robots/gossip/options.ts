@@ -1,13 +1,15 @@
 /**
- * Options of a node that gossips, after `--` on its command line.
+ * Command-line options for gossiping nodes, passed after `--`.
  *
  * @module
  */
 import { STRATEGY_NAMES } from "../reconcile/strategy.ts";
 import { type GossipOptions, PERIOD_MS_DEFAULT, PUSH_MS_DEFAULT } from "./gossip.ts";
-import { oneOf, optionsOf, wholeNumber } from "../node/options.ts";
+import { oneOf, parseOptions, integerOption } from "../node/options.ts";
 
-/** A test lasts a minute or so: what takes longer never happens. */
+/**
+ * Upper bound for intervals. A test run lasts about a minute, so longer timers would never fire.
+ */
 const WAIT_MS_MAX = 60_000;
 
 const PEERS_MAX = 1000;
@@ -17,28 +19,22 @@ const [AUTO, ...OTHERS] = STRATEGY_NAMES;
 /**
  * Parses `--period-ms`, `--push-ms`, `--fanout` and `--strategy`.
  *
- * @param otherwise The defaults.
- * @throws OptionsError in one line for anything else.
+ * @throws OptionsError if an option is unknown or invalid.
  */
 export function gossipOptions(
   args: readonly string[],
-  otherwise: Pick<GossipOptions, "pushMs"> = {},
-): Required<Omit<GossipOptions, "isKept">> {
-  const options = optionsOf(args, {
-    "period-ms": wholeNumber(PERIOD_MS_DEFAULT, 1, WAIT_MS_MAX, "between two greetings of a node"),
-    "push-ms": wholeNumber(
-      otherwise.pushMs ?? PUSH_MS_DEFAULT,
+  defaults: Pick<GossipOptions, "pushMs"> = {},
+): Required<Omit<GossipOptions, "isPersistent">> {
+  const options = parseOptions(args, {
+    "period-ms": integerOption(PERIOD_MS_DEFAULT, 1, WAIT_MS_MAX, "anti-entropy interval"),
+    "push-ms": integerOption(
+      defaults.pushMs ?? PUSH_MS_DEFAULT,
       0,
       WAIT_MS_MAX,
-      "how long news wait for company",
+      "time to batch writes before pushing them",
     ),
-    fanout: wholeNumber(
-      PEERS_MAX,
-      1,
-      PEERS_MAX,
-      "peers that are told what is new, all if there are fewer",
-    ),
-    strategy: oneOf([AUTO!, ...OTHERS], "how differences are found"),
+    fanout: integerOption(PEERS_MAX, 1, PEERS_MAX, "maximum number of peers to push each write to"),
+    strategy: oneOf([AUTO!, ...OTHERS], "reconciliation strategy"),
   });
   return {
     periodMs: options["period-ms"],

@@ -1,5 +1,5 @@
 /**
- * Keeps a data type in sync by the wall clock, over any transport: for programs that know their peers.
+ * Real-time replication of a CRDT over any transport, for programs with a fixed peer list.
  *
  * @module
  */
@@ -9,20 +9,22 @@ import { REAL_TIME } from "../platform/clock.ts";
 import type { Transport } from "../transport/transport.ts";
 import { type Gossip, type GossipOptions, gossipOver } from "./gossip.ts";
 
-export interface ReplicateOptions extends Omit<GossipOptions, "isKept"> {
-  /** Called soon after something of others has changed the state. */
+/** Options for {@linkcode replicate}. */
+export interface ReplicateOptions extends Omit<GossipOptions, "isPersistent"> {
+  /** Called asynchronously after remote changes are merged. Calls are coalesced. */
   readonly changed?: () => void;
-  /** Called with a line when a peer sends something invalid. @default console.error */
+  /** Logs problems such as invalid messages from a peer. @default console.error */
   readonly log?: (line: string) => void;
 }
 
 /**
- * Keeps `state` the same as the states of `peers`, which do likewise. What is written here is sent within
- * 20 ms; what gets lost is found and repaired.
+ * Replicates `state` with `peers`, each of which must also call `replicate`. Local writes are
+ * pushed within `pushMs` (20 ms by default), and anti-entropy repairs lost messages.
  *
- * @param state Any data type of this package; nothing else may {@linkcode Entries.watch} it.
- * @param peers The names of the others. This one may be among them, so that all can have the same list.
- * @throws RangeError when a peer's name or an option is invalid.
+ * @param state Any CRDT from this package. Nothing else may {@linkcode Entries.watch} it.
+ * @param transport An unstarted transport. It is closed by `stop()`.
+ * @param peers Peer IDs. May include the local ID, so that all nodes can share one list.
+ * @throws InvalidValueError if a peer ID or an option is invalid.
  *
  * @example
  * ```ts
@@ -30,15 +32,15 @@ export interface ReplicateOptions extends Omit<GossipOptions, "isKept"> {
  * import { MemoryNetwork } from "../transport/memory_network.ts";
  * import { replicate } from "./replicate.ts";
  * const network = new MemoryNetwork();
- * const [ours, theirs] = [new GSet(), new GSet()];
- * const a = replicate(ours, network.transport("a"), ["b"]);
- * const b = replicate(theirs, network.transport("b"), ["a"], {
+ * const [local, remote] = [new GSet(), new GSet()];
+ * const a = replicate(local, network.transport("a"), ["b"]);
+ * const b = replicate(remote, network.transport("b"), ["a"], {
  *   async changed() {
- *     console.log([...theirs.elements()]); // [ 'hello' ]
+ *     console.log([...remote.elements()]); // [ 'hello' ]
  *     await Promise.all([a.stop(), b.stop()]);
  *   },
  * });
- * ours.add("hello");
+ * local.add("hello");
  * ```
  */
 export function replicate(

@@ -1,43 +1,43 @@
 /**
- * Changes for somebody who reads them one after the other. A slow reader gets the latest change of each key, so
- * what waits is never more than there are keys.
+ * Async iterator over change events. Unread changes are coalesced per key, so a slow consumer sees
+ * only the latest one and the queue never exceeds the number of keys.
  *
  * @module
  */
 
 export class ChangeQueue<C extends { readonly key: string }> implements AsyncIterableIterator<C> {
-  readonly #waiting = new Map<string, C>();
-  readonly #ended: () => void;
-  /** Calls of `next` that wait, the first one first. */
+  readonly #pending = new Map<string, C>();
+  readonly #onClose: () => void;
+  /** Pending `next()` calls, oldest first. */
   readonly #readers: ((result: IteratorResult<C, undefined>) => void)[] = [];
-  #isOver = false;
+  #isClosed = false;
 
-  /** @param ended Called when nobody reads any more. */
-  constructor(ended: () => void) {
-    this.#ended = ended;
+  /** @param onClose Called when the consumer stops iterating. */
+  constructor(onClose: () => void) {
+    this.#onClose = onClose;
   }
 
   add(change: C): void {
     const reader = this.#readers.shift();
-    if (reader === undefined) this.#waiting.set(change.key, change);
+    if (reader === undefined) this.#pending.set(change.key, change);
     else reader({ done: false, value: change });
   }
 
   next(): Promise<IteratorResult<C, undefined>> {
-    const [first] = this.#waiting.values();
+    const [first] = this.#pending.values();
     if (first !== undefined) {
-      this.#waiting.delete(first.key);
+      this.#pending.delete(first.key);
       return Promise.resolve({ done: false, value: first });
     }
-    if (this.#isOver) return Promise.resolve({ done: true, value: undefined });
+    if (this.#isClosed) return Promise.resolve({ done: true, value: undefined });
     return new Promise((resolve) => void this.#readers.push(resolve));
   }
 
   return(): Promise<IteratorResult<C, undefined>> {
-    this.#isOver = true;
-    this.#waiting.clear();
+    this.#isClosed = true;
+    this.#pending.clear();
     for (const reader of this.#readers.splice(0)) reader({ done: true, value: undefined });
-    this.#ended();
+    this.#onClose();
     return Promise.resolve({ done: true, value: undefined });
   }
 

@@ -1,107 +1,146 @@
 /**
- * Collections of a mesh: maps, sets and logs. All are keys of one replicated map, so they share its digest, its
- * exchanges and its traffic when idle.
+ * Mesh collections: maps, sets and logs. All are stored as key ranges of one replicated map, so
+ * they share its digest and anti-entropy rounds and add no idle traffic.
  *
  * @module
  */
-import { nodeOf } from "../crdt/lives.ts";
+import { nodeOf } from "../crdt/generations.ts";
 import { stringifyJson } from "../engine/json.ts";
 import type { MeshStore } from "./mesh_store.ts";
-import { type Json, KIND, prefixOf, type Value, type Writable } from "./values.ts";
+import { type Json, KIND, prefixOf, type Value, type MeshInput } from "./values.ts";
 
-export interface Change<V extends Writable = Value> {
+/** A local or remote change to a key. */
+export interface Change<V extends MeshInput = Value> {
+  /** The key that changed. */
   readonly key: string;
-  /** `undefined`: the key is there no more. */
+  /** The new value, or `undefined` if the key was removed. */
   readonly value: V | undefined;
-  /** The member that made the change. */
-  readonly by: string;
+  /** ID of the node that made the change. */
+  readonly origin: string;
 }
 
-/** Keys and values; the last write to a key wins. */
-export class MeshMap<V extends Writable = Value> {
+/** A replicated last-write-wins map. Create one with `Mesh.map()`. */
+export class MeshMap<V extends MeshInput = Value> {
   protected readonly store: MeshStore;
   protected readonly prefix: string;
 
+  /** Internal. Applications get collections from the methods of `Mesh`. */
   constructor(store: MeshStore, name: string) {
     this.store = store;
     this.prefix = prefixOf(KIND.map, name);
   }
 
+  /** Number of visible keys. */
   get size(): number {
     return this.store.count(this.prefix);
   }
 
+  /** Returns the value of `key` in the local replica, or `undefined` if it is absent. */
   get(key: string): V | undefined {
     return this.store.get(this.prefix + key) as V | undefined;
   }
 
+  /** Returns whether `key` exists in the local replica. */
   has(key: string): boolean {
     return this.get(key) !== undefined;
   }
 
-  /** The member that wrote what stands; empty when nobody has. */
+  /**
+   * Returns the ID of the node that last wrote `key`, or an empty string if there is no such write.
+   */
   writerOf(key: string): string {
     return nodeOf(this.store.writerOf(this.prefix + key));
   }
 
   /**
-   * Sets a value: JSON or bytes, at most 100 KiB.
+   * Sets `key` to a JSON value or bytes (at most 100 KiB).
    *
-   * @param options `ephemeral`: others see it only while this node is there.
+   * @param options With `ephemeral: true`, the key is visible only while this node is alive.
+   *   Defaults to false.
+   * @throws InvalidTypeError if the value is neither JSON nor a Uint8Array.
+   * @throws InvalidValueError if the value is too large, or the key is too long or not valid
+   *   Unicode.
+   * @throws MeshClosedError if the mesh is closed.
    */
   set(key: string, value: V, { ephemeral = false }: { readonly ephemeral?: boolean } = {}): void {
     this.store.set(this.prefix + key, value, ephemeral);
   }
 
-  /** Returns whether there was anything to delete. */
+  /**
+   * Deletes `key` and returns whether it existed.
+   *
+   * @throws MeshClosedError if the key exists and the mesh is closed.
+   */
   delete(key: string): boolean {
-    // The key of an owner that seems to be dead stays: it may return.
+    // Keep hidden ephemeral keys: their owner is only presumed dead and may return.
     return this.has(key) && this.store.delete(this.prefix + key);
   }
 
-  /** All keys, or those that begin with `prefix`, ascending. */
+  /**
+   * Iterates over entries in ascending key order, optionally only keys that start with `prefix`.
+   */
   entries({ prefix = "" }: { readonly prefix?: string } = {}): IterableIterator<[string, V]> {
     return this.store.entries(this.prefix, prefix) as IterableIterator<[string, V]>;
   }
 
-  /** Calls `listener` with every change, of this node too. Returns how to end that. */
+  /** Adds a listener for local and remote changes and returns an unsubscribe function. */
   onChange(listener: (change: Change<V>) => void): () => void {
-    return this.store.listen(this.prefix, ({ key, value, by }) =>
-      listener({ key, value: value as V | undefined, by }),
+    return this.store.listen(this.prefix, ({ key, value, origin }) =>
+      listener({ key, value: value as V | undefined, origin }),
     );
   }
 }
 
-/** A set of JSON values. Of concurrent additions and removals of one the last wins. */
+/**
+ * A replicated set of JSON values. If a value is added and deleted concurrently, the last write
+ * wins. Create one with `Mesh.valueSet()`.
+ */
 export class MeshSet<V extends Json> {
   readonly #store: MeshStore;
   readonly #prefix: string;
 
+  /** Internal. Applications get collections from the methods of `Mesh`. */
   constructor(store: MeshStore, name: string) {
     this.#store = store;
     this.#prefix = prefixOf(KIND.set, name);
   }
 
+  /**
+   * Adds `value` unless it is already present. Values are compared by their JSON encoding.
+   *
+   * @throws InvalidTypeError if the value is not JSON.
+   * @throws InvalidValueError if its encoding exceeds the key limit of 8,000 characters.
+   * @throws MeshClosedError if the mesh is closed.
+   */
   add(value: V): void {
     if (!this.has(value)) this.#store.set(this.#keyOf(value), value);
   }
 
-  /** Returns whether it was there. */
+  /**
+   * Deletes `value` and returns whether it was present.
+   *
+   * @throws MeshClosedError if the mesh is closed.
+   */
   delete(value: V): boolean {
     return this.#store.delete(this.#keyOf(value));
   }
 
+  /** Returns whether `value` is present in the local replica. */
   has(value: V): boolean {
     return this.#store.get(this.#keyOf(value)) !== undefined;
   }
 
+  /** Iterates over the values, ordered by their JSON encoding. */
   *values(): Generator<V> {
     for (const [, value] of this.#store.entries(this.#prefix)) yield value as V;
   }
 
-  onChange(listener: (value: V, isThere: boolean, by: string) => void): () => void {
-    return this.#store.listen(this.#prefix, ({ key, value, by }) =>
-      listener(JSON.parse(key) as V, value !== undefined, by),
+  /**
+   * Adds a listener for local and remote additions and deletions. Returns an unsubscribe function.
+   */
+  onChange(listener: (value: V, isPresent: boolean, origin: string) => void): () => void {
+    return this.#store.listen(this.#prefix, ({ key, value, origin }) =>
+      listener(JSON.parse(key) as V, value !== undefined, origin),
     );
   }
 
@@ -110,22 +149,28 @@ export class MeshSet<V extends Json> {
   }
 }
 
-export interface LogEntry<V extends Writable = Value> {
+/** An entry of a {@linkcode MeshLog}. */
+export interface LogEntry<V extends MeshInput = Value> {
+  /** The appended value. */
   readonly value: V;
-  /** When it was appended, by the time of the mesh: milliseconds since the Unix epoch. */
+  /** Mesh time of the append, in milliseconds since the Unix epoch. */
   readonly atMs: number;
-  readonly by: string;
-  /** Its place: entries are ordered by it, and `after` takes it. */
+  /** ID of the node that appended the entry. */
+  readonly origin: string;
+  /** Sort key of the entry. Pass it as `after` to resume reading from this position. */
   readonly cursor: string;
 }
 
-/** Values in the order in which they were appended, the same at every node. Nothing is removed. */
-export class MeshLog<V extends Writable = Value> {
+/**
+ * A replicated append-only log that has the same order on every node. Create one with `Mesh.log()`.
+ */
+export class MeshLog<V extends MeshInput = Value> {
   readonly #store: MeshStore;
   readonly #prefix: string;
   readonly #nowMs: () => number;
   #last = "";
 
+  /** Internal. Applications get collections from the methods of `Mesh`. */
   constructor(store: MeshStore, name: string, nowMs: () => number) {
     this.#store = store;
     this.#prefix = prefixOf(KIND.log, name);
@@ -136,24 +181,34 @@ export class MeshLog<V extends Writable = Value> {
     });
   }
 
-  /** Appends a value behind all that is there. */
+  /**
+   * Appends `value` after all locally known entries and returns its cursor.
+   *
+   * @throws InvalidTypeError if the value is neither JSON nor a Uint8Array.
+   * @throws InvalidValueError if the value exceeds 100 KiB.
+   * @throws MeshClosedError if the mesh is closed.
+   */
   append(value: V): string {
-    // Behind all that is known here, even if the time of the mesh has been put back.
-    const [latestMs, count] = placeOf(this.#last);
+    // Sort after every known entry, even if mesh time has moved backward.
+    const [latestMs, count] = parseCursor(this.#last);
     const atMs = Math.max(Math.trunc(this.#nowMs()), latestMs);
     const number = atMs === latestMs ? count + 1 : 0;
-    const cursor = `${padded(atMs, 11)}${padded(number, 5)}.${this.#store.writer}`;
+    const cursor = `${toBase36(atMs, 11)}${toBase36(number, 5)}.${this.#store.writer}`;
     this.#store.set(this.#prefix + cursor, value);
     return cursor;
   }
 
-  /** All entries, or those behind a cursor. */
+  /** Iterates over entries in order, optionally starting after the cursor `after`. */
   *entries({ after = "" }: { readonly after?: string } = {}): Generator<LogEntry<V>> {
     for (const [cursor, value] of this.#store.entries(this.#prefix)) {
       if (cursor > after) yield entryOf(cursor, value as V);
     }
   }
 
+  /**
+   * Adds a listener for new entries and returns an unsubscribe function. Entries are reported in
+   * arrival order, which may differ from cursor order.
+   */
   onAppend(listener: (entry: LogEntry<V>) => void): () => void {
     return this.#store.listen(this.#prefix, ({ key, value }) => {
       if (value !== undefined) listener(entryOf(key, value as V));
@@ -161,19 +216,19 @@ export class MeshLog<V extends Writable = Value> {
   }
 }
 
-function padded(value: number, characters: number): string {
-  return value.toString(36).padStart(characters, "0");
+function toBase36(value: number, width: number): string {
+  return value.toString(36).padStart(width, "0");
 }
 
-function placeOf(cursor: string): [atMs: number, count: number] {
+function parseCursor(cursor: string): [atMs: number, count: number] {
   return [
     Number.parseInt(cursor.slice(0, 11) || "0", 36),
     Number.parseInt(cursor.slice(11, 16) || "0", 36),
   ];
 }
 
-function entryOf<V extends Writable>(cursor: string, value: V): LogEntry<V> {
-  const [atMs] = placeOf(cursor);
+function entryOf<V extends MeshInput>(cursor: string, value: V): LogEntry<V> {
+  const [atMs] = parseCursor(cursor);
   const generation = cursor.slice(cursor.indexOf(".") + 1);
-  return { value, atMs, by: nodeOf(generation), cursor };
+  return { value, atMs, origin: nodeOf(generation), cursor };
 }

@@ -1,25 +1,25 @@
 /**
- * Calls of `flush` that wait.
+ * Tracks pending `flush()` calls so that they can be rejected on close or disk failure.
  *
  * @module
  */
 export class Flushes {
-  readonly #waiting = new Set<(reason: Error) => void>();
+  readonly #pending = new Set<(reason: Error) => void>();
 
-  /** @param start Is given what to call when all that was written until now outlives this node. */
-  begin(start: (done: () => void) => void): Promise<void> {
+  /** Starts a flush. `start` receives a callback to invoke once all previous writes are durable. */
+  add(start: (done: () => void) => void): Promise<void> {
     return new Promise((resolve, reject) => {
-      this.#waiting.add(reject);
+      this.#pending.add(reject);
       start(() => {
-        this.#waiting.delete(reject);
+        this.#pending.delete(reject);
         resolve();
       });
     });
   }
 
-  /** All of them reject. */
-  end(reason: Error): void {
-    for (const reject of this.#waiting) reject(reason);
-    this.#waiting.clear();
+  /** Rejects all pending flushes. */
+  rejectAll(reason: Error): void {
+    for (const reject of this.#pending) reject(reason);
+    this.#pending.clear();
   }
 }

@@ -1,50 +1,51 @@
 /**
- * Who wants to hear of what happens.
+ * Typed event emitter.
  *
  * @module
  */
+import { InvalidTypeError } from "../errors.ts";
 
-/** @typeParam Events What each event tells, by its name. */
+/** @typeParam Events Maps each event name to its payload type. */
 export class Listeners<Events extends object> {
-  readonly #byEvent: ReadonlyMap<keyof Events, Set<(told: never) => void>>;
+  readonly #byEvent: ReadonlyMap<keyof Events, Set<(payload: never) => void>>;
 
   constructor(events: readonly (keyof Events & string)[]) {
     this.#byEvent = new Map(events.map((event) => [event, new Set()]));
   }
 
   /**
-   * Calls `listener` from now on. Returns how to end that.
+   * Adds a listener and returns an unsubscribe function.
    *
-   * @throws TypeError for an event that there is not.
+   * @throws InvalidTypeError if the event is unknown or the listener is not a function.
    */
-  add<K extends keyof Events>(event: K, listener: (told: Events[K]) => void): () => void {
+  add<K extends keyof Events>(event: K, listener: (payload: Events[K]) => void): () => void {
     const listeners = this.#byEvent.get(event);
     if (listeners === undefined || typeof listener !== "function") {
       const events = [...this.#byEvent.keys()].join(", ");
-      throw new TypeError(
-        `cannot listen because it takes an event and a function; events are ${events}`,
+      throw new InvalidTypeError(
+        `cannot add listener: expected an event name (${events}) and a function`,
       );
     }
     listeners.add(listener);
     return () => void listeners.delete(listener);
   }
 
-  /** Returns whether anybody has heard it. */
-  tell<K extends keyof Events>(event: K, told: Events[K]): boolean {
-    const listeners = this.#byEvent.get(event)! as Set<(told: Events[K]) => void>;
-    tellAll(listeners, told);
+  /** Emits an event and returns whether it has any listeners. */
+  emit<K extends keyof Events>(event: K, payload: Events[K]): boolean {
+    const listeners = this.#byEvent.get(event)! as Set<(payload: Events[K]) => void>;
+    emitAll(listeners, payload);
     return listeners.size > 0;
   }
 }
 
 /**
- * Calls all listeners. What one throws is an uncaught exception, as with an `EventTarget`: the others and the mesh go
- * on.
+ * Calls every listener. As with `EventTarget`, an error thrown by a listener becomes an uncaught
+ * exception and does not interrupt the caller or the remaining listeners.
  */
-export function tellAll<T>(listeners: Iterable<(told: T) => void>, told: T): void {
+export function emitAll<T>(listeners: Iterable<(payload: T) => void>, payload: T): void {
   for (const listener of listeners) {
     try {
-      listener(told);
+      listener(payload);
     } catch (error) {
       queueMicrotask(() => {
         throw error;

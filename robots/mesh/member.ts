@@ -1,48 +1,59 @@
 /**
- * What is said of a member, and which of two statements is newer (SWIM: Das, Gupta and Motivala 2002,
- * "SWIM: Scalable Weakly-consistent Infection-style Process Group Membership Protocol").
+ * Member records and their precedence rules (Das, Gupta and Motivala 2002, "SWIM: Scalable
+ * Weakly-consistent Infection-style Process Group Membership Protocol").
  *
  * ```text
- * member   id, life, incarnation, status, address, [accuser, if it is suspected]
+ * member   id, generation, incarnation, status, address, [accuser, if it is suspected]
  * ```
  *
  * @module
  */
 import type { ByteReader, ByteWriter } from "../crdt/bytes.ts";
-import { generationName } from "../crdt/lives.ts";
+import { generationName } from "../crdt/generations.ts";
 import { hash32 } from "../engine/random.ts";
 
 /**
- * From the weakest statement to the strongest: only the member itself can refute, with a new incarnation. `away`: it
- * has left and kept its state, so deletions wait for it as for a dead one.
+ * Statuses in ascending precedence. Only the member itself can refute a status, by raising its
+ * incarnation. `away` means that it left with persisted state, so tombstones are retained for it as
+ * for a dead member.
  */
 export const MEMBER_STATUSES = ["alive", "suspect", "dead", "away", "left"] as const;
 
+/**
+ * A member's state according to the failure detector. `away` and `left` are graceful departures
+ * with and without persisted state.
+ */
 export type MemberStatus = (typeof MEMBER_STATUSES)[number];
 
-/** What has changed. `left`: it said so. `returned`: it was dead or left, or began another life. */
+/**
+ * The kind of a membership change. `left` is a graceful departure and `failed` a detected failure.
+ * `returned` means that the member restarted, or is alive again after failing or leaving.
+ */
 export type MemberEventKind = "joined" | "left" | "failed" | "returned";
 
+/** A node's entry in the member list. */
 export interface Member {
+  /** Unique node ID. */
   readonly id: string;
-  /** Ascends with each start of the node: milliseconds of its clock, or more. */
+  /** Increases with each process start. Derived from the node's wall clock. */
   readonly generation: number;
-  /** Ascends whenever the member refutes what is said of it. */
+  /** SWIM incarnation number. Increases each time the member refutes a suspicion. */
   readonly incarnation: number;
+  /** State according to the failure detector. */
   readonly status: MemberStatus;
-  /** Where its transport finds it; empty where names are enough. */
+  /** Transport address, or an empty string if the transport routes by node ID. */
   readonly address: string;
-  /** Who suspects it. */
+  /** ID of the member that raised the suspicion. */
   readonly accuser?: string;
 }
 
-/** Below 0 when `b` is newer than `a`; 0 when they say the same. */
+/** Compares two records of one member: negative if `b` is newer, 0 if they are equivalent. */
 export function compareMembers(a: Member, b: Member): number {
   return a.generation - b.generation || a.incarnation - b.incarnation || rankOf(a) - rankOf(b);
 }
 
-/** Whether it is there, for all that is known. */
-export function isLiving({ status }: Member): boolean {
+/** Returns whether the member is alive or only suspected. */
+export function isLive({ status }: Member): boolean {
   return status === "alive" || status === "suspect";
 }
 
@@ -56,7 +67,9 @@ export function writeMember(writer: ByteWriter, member: Member): void {
   if (member.status === "suspect") writer.text(accuser);
 }
 
-/** Reads what {@linkcode writeMember} wrote; an unknown status makes `reader` fail. */
+/**
+ * Decodes a record written by {@linkcode writeMember}. Marks `reader` as failed if it is invalid.
+ */
 export function readMember(reader: ByteReader): Member {
   const id = reader.text();
   const generation = reader.number();
@@ -68,43 +81,44 @@ export function readMember(reader: ByteReader): Member {
   return status === "suspect" ? { ...member, accuser: reader.text() } : member;
 }
 
-/** A hash of its present life; 0 when it has left. */
-export function markOf(member: Member | undefined): number {
+/** Hashes a member's ID and generation. Returns 0 if the member is unknown or has left. */
+export function hashMember(member: Member | undefined): number {
   return member === undefined || member.status === "left" ? 0 : hash32(generationName(member));
 }
 
-/** What it means when `theirs` replaces what was known. */
-export function eventOf(mine: Member | undefined, theirs: Member): MemberEventKind | undefined {
-  const generations = theirs.status === "alive" || theirs.status === "suspect";
-  const lived = mine?.status === "alive" || mine?.status === "suspect";
-  if (mine === undefined) return generations ? "joined" : undefined;
-  if (generations && (!lived || mine.generation !== theirs.generation)) return "returned";
-  if (generations || !lived) return undefined;
-  return theirs.status === "dead" ? "failed" : "left";
+/** Returns the event to emit, if any, when the record `next` replaces `previous`. */
+export function eventOf(previous: Member | undefined, next: Member): MemberEventKind | undefined {
+  const isLiveNow = next.status === "alive" || next.status === "suspect";
+  const wasLive = previous?.status === "alive" || previous?.status === "suspect";
+  if (previous === undefined) return isLiveNow ? "joined" : undefined;
+  if (isLiveNow && (!wasLive || previous.generation !== next.generation)) return "returned";
+  if (isLiveNow || !wasLive) return undefined;
+  return next.status === "dead" ? "failed" : "left";
 }
 
-/** What is said of all members has to fit into one message. */
-const ALL_BYTES_MAX = 96 * 1024;
+/** Size limit of the member list, which must fit in one message. */
+const MEMBER_LIST_BYTES_MAX = 96 * 1024;
 
-/** What one takes beside its name and address. */
+/** Estimated size of a member record, excluding its ID and address. */
 const MEMBER_BYTES = 32;
 
 /**
- * Which members have to be forgotten for a new one: those that have left, then dead ones, which are not missed.
+ * Selects members to evict to make space for a new one: departed members first, then dead ones.
  *
- * @returns `undefined` when there is no room for it. Only somebody who makes up names gets there.
+ * @returns `undefined` if eviction cannot free enough space, which in practice requires forged
+ *   members.
  */
-export function displacedBy(newcomer: Member, members: Iterable<Member>): Member[] | undefined {
+export function selectEvictions(newcomer: Member, members: Iterable<Member>): Member[] | undefined {
   const all = [...members];
-  let surplus = bytesOf(newcomer) - ALL_BYTES_MAX;
-  for (const member of all) surplus += bytesOf(member);
-  if (surplus <= 0) return [];
-  const gone = all.filter((member) => !isLiving(member));
-  const displaced: Member[] = [];
-  for (const member of gone.sort((a, b) => rankOf(b) - rankOf(a))) {
-    displaced.push(member);
-    surplus -= bytesOf(member);
-    if (surplus <= 0) return displaced;
+  let excessBytes = bytesOf(newcomer) - MEMBER_LIST_BYTES_MAX;
+  for (const member of all) excessBytes += bytesOf(member);
+  if (excessBytes <= 0) return [];
+  const inactive = all.filter((member) => !isLive(member));
+  const evicted: Member[] = [];
+  for (const member of inactive.sort((a, b) => rankOf(b) - rankOf(a))) {
+    evicted.push(member);
+    excessBytes -= bytesOf(member);
+    if (excessBytes <= 0) return evicted;
   }
   return undefined;
 }

@@ -1,28 +1,28 @@
 /**
- * Who is in the mesh: SWIM with indirect probes, suspicion and Lifeguard's local health. Pure: messages,
- * time, chance and timers are given.
+ * Cluster membership: SWIM with indirect probes, suspicion and Lifeguard's local health awareness.
+ * Performs no I/O; the network, clock, randomness and timers are injected.
  *
- * Each second a member probes another one. Without an answer it asks others to try, and then suspects it.
- * Who is suspected and lives refutes that with a higher incarnation; who does not is dead. A dead member is
- * still tried now and then, because it may have been cut off.
+ * Each member probes one peer per interval. If no ack arrives, it requests indirect probes and then
+ * marks the peer as suspect. A suspect must refute with a higher incarnation or is declared dead.
+ * Dead members are still contacted periodically, because they may only be partitioned.
  *
  * @module
  */
 import { samplePeers } from "../engine/peer_sampling.ts";
 import { randomBelow } from "../engine/random.ts";
-import type { Environment } from "../engine/surroundings.ts";
+import type { Environment } from "../engine/environment.ts";
 import {
   compareMembers,
-  displacedBy,
+  selectEvictions,
   eventOf,
-  isLiving,
-  markOf,
+  isLive,
+  hashMember,
   type Member,
   type MemberEventKind,
 } from "./member.ts";
 import {
   ACK,
-  ASK,
+  PING_REQ,
   decodeMembership,
   encodeMember,
   encodeMembership,
@@ -36,68 +36,83 @@ import { Probes } from "./probes.ts";
 import { Rumors } from "./rumors.ts";
 import { Suspicions } from "./suspicions.ts";
 
+/** Failure detector timing. */
 export interface MembershipOptions {
-  /** Between two probes of other members: heartbeats, milliseconds. @default 1000 */
+  /** Interval between failure detection probes, in milliseconds. @default 1000 */
   readonly probeIntervalMs?: number;
-  /** How long others may take to answer a probe before they are asked through others. @default half of that */
+  /**
+   * Time to wait for an ack before probing indirectly through other members, in milliseconds.
+   *
+   * @default probeIntervalMs / 2
+   */
   readonly probeTimeoutMs?: number;
   /**
-   * How long a member that answers no probe counts as suspected, so that it can say that it lives, before it counts
-   * as dead. More in large meshes, and as long as others do not confirm it. @default four probe intervals
+   * Minimum time a suspected member has to refute the suspicion before it is declared dead, in
+   * milliseconds. The timeout is longer in large meshes and until other members confirm the
+   * suspicion.
+   *
+   * @default 4 * probeIntervalMs
    */
   readonly peerTimeoutMs?: number;
-  /** Between two rounds of news, while there is any. @default 200 */
+  /**
+   * Interval between gossip rounds while membership updates are queued, in milliseconds.
+   *
+   * @default 200
+   */
   readonly rumorIntervalMs?: number;
 }
 
 export type { MemberEventKind } from "./member.ts";
 
 export interface MembershipEffects {
-  /** @param once Whether a loss must show: it must not be sent again. */
-  send(to: string, message: Uint8Array, once: boolean): void;
+  /**
+   * @param unreliable Disables retransmission, so that the failure detector observes packet loss.
+   */
+  send(to: string, message: Uint8Array, unreliable: boolean): void;
   changed(kind: MemberEventKind, member: Member): void;
-  /** A member was heard, and what came with it. */
-  heard(member: Member, note: Uint8Array): void;
-  /** The time that all members share, milliseconds. */
+  /** Called with the payload of each received ping or ack. */
+  onProbePayload(member: Member, payload: Uint8Array): void;
+  /** Returns the shared mesh time in milliseconds. */
   nowMs(): number;
-  /** What goes with each probe and its answer: few bytes. */
-  note(): Uint8Array;
-  /** A life of this node with a higher number is known: this one is taken for an earlier one. */
-  outlived(later: Member): void;
+  /** Returns a small payload to piggyback on an outgoing ping or ack. */
+  probePayload(): Uint8Array;
+  /** Called when a peer reports a newer generation of the local node. */
+  superseded(newer: Member): void;
 }
 
-/** Members that are asked to probe another one. */
-const HELPERS = 3;
-/** Members that get news in one round. */
-const RUMOR_PEERS = 3;
-/** Bytes of news in one message, so that it fits into a datagram. */
+/** Number of members asked to send an indirect probe. */
+const INDIRECT_PROBES = 3;
+/** Number of members that receive membership updates in each gossip round. */
+const RUMOR_FANOUT = 3;
+/** Maximum size of the updates in one message, chosen to fit in a datagram. */
 const RUMOR_BYTES_MAX = 900;
-/** Each piece of news is passed on so many times log10 of the members. */
-const RUMOR_TIMES = 4;
-/** All is compared with one member so often, and less often in large meshes. */
+/** Each update is sent this many times, multiplied by log10 of the cluster size. */
+const RETRANSMIT_MULTIPLIER = 4;
+/** Base interval between full member list exchanges. Grows in meshes larger than `SYNC_MEMBERS`. */
 const SYNC_MS = 30_000;
 const SYNC_MEMBERS = 32;
-/** Members that are told of a goodbye. */
-const GOODBYES = 6;
-/** A dead member gets news for so long, because it may be able to refute its death. */
+/** Number of members notified directly of a graceful leave. */
+const LEAVE_FANOUT = 6;
+/** How long to keep gossiping to a dead member, giving it a chance to refute. */
 const DEAD_RUMOR_MS = 30_000;
 
+/** The member list and failure detector of one node. */
 export class Membership {
   readonly #environment: Environment;
   readonly #effects: MembershipEffects;
   readonly #options: Required<Omit<MembershipOptions, "peerTimeoutMs">>;
   readonly #members = new Map<string, Member>();
-  /** When each dead member was found dead. */
+  /** Time at which each dead member was declared dead. */
   readonly #deadSinceMs = new Map<string, number>();
   readonly #rumors = new Rumors();
   readonly #suspicions: Suspicions;
   readonly #probes: Probes;
-  /** Members to join through that were never heard. */
-  readonly #strangers = new Set<string>();
+  /** Seed peers that have not responded yet. */
+  readonly #pendingSeeds = new Set<string>();
   #self: Member;
   #roster: number;
-  #isRumoring = false;
-  #isOver = false;
+  #isGossipScheduled = false;
+  #isStopped = false;
 
   constructor(
     self: Pick<Member, "id" | "generation" | "address">,
@@ -106,7 +121,7 @@ export class Membership {
     options: MembershipOptions = {},
   ) {
     this.#self = { ...self, incarnation: 0, status: "alive" };
-    this.#roster = markOf(this.#self);
+    this.#roster = hashMember(this.#self);
     this.#environment = environment;
     this.#effects = effects;
     const { probeIntervalMs = 1000 } = options;
@@ -117,166 +132,171 @@ export class Membership {
       rumorIntervalMs: 200,
       ...options,
     };
-    const leastMs = (): number => Math.max(1, Math.log10(this.size)) * peerTimeoutMs;
-    const trusted = (): number => this.members.filter(({ status }) => status === "alive").length;
-    this.#suspicions = new Suspicions(environment, leastMs, trusted, (id) => this.#declareDead(id));
+    const minTimeoutMs = (): number => Math.max(1, Math.log10(this.size)) * peerTimeoutMs;
+    const aliveCount = (): number => this.members.filter(({ status }) => status === "alive").length;
+    this.#suspicions = new Suspicions(environment, minTimeoutMs, aliveCount, (id) =>
+      this.#declareDead(id),
+    );
     this.#probes = new Probes(environment, this.#options, {
-      ping: (to, number) => this.#send(to, PING, number, "", this.#accusationFor(to)),
-      ask: (helper, target, number) => this.#send(helper, ASK, number, target),
-      helpers: (target) => this.sample(HELPERS, (each) => each.id !== target),
-      failed: (id) => this.#accuse(id),
+      ping: (to, seq) => this.#send(to, PING, seq, "", this.#accusationFor(to)),
+      pingRequest: (helper, target, seq) => this.#send(helper, PING_REQ, seq, target),
+      helpers: (target) => this.sample(INDIRECT_PROBES, (each) => each.id !== target),
+      failed: (id) => this.#suspect(id),
     });
-    this.#later(randomBelow(environment.random, probeIntervalMs), () => this.#probe());
-    this.#later(this.#syncMs(), () => this.#syncWithAny());
+    this.#schedule(randomBelow(environment.random, probeIntervalMs), () => this.#probe());
+    this.#schedule(this.#syncMs(), () => this.#syncWithAny());
   }
 
   get self(): Member {
     return this.#self;
   }
 
-  /** All that is known, this member too. */
+  /** All known members, including the local node. */
   get members(): readonly Member[] {
     return [this.#self, ...this.#members.values()];
   }
 
-  /** Members that live or are suspected, this one too. */
+  /** Number of alive or suspected members, including the local node. */
   get size(): number {
-    return 1 + this.#living().length;
+    return 1 + this.#liveMembers().length;
   }
 
-  /** A hash of the lives of all members that have not left: equal where the same ones are known. */
+  /**
+   * Hash of the IDs and generations of all members that have not left, for comparing member lists.
+   */
   get roster(): number {
     return this.#roster;
   }
 
-  /** Whether somebody that this member was to join through was never heard. */
-  get hasStrangers(): boolean {
-    return this.#strangers.size > 0;
+  /** Whether any seed peer has not responded yet. */
+  get hasPendingSeeds(): boolean {
+    return this.#pendingSeeds.size > 0;
   }
 
   memberOf(id: string): Member | undefined {
     return id === this.#self.id ? this.#self : this.#members.get(id);
   }
 
-  /** Some living members other than this one, by chance. */
-  sample(count: number, allows: (member: Member) => boolean = () => true): Member[] {
-    const living = this.#living().filter(allows);
-    const chosen = samplePeers(living.length, Math.min(count, living.length), this.#random);
-    return chosen.map((position) => living[position]!);
+  /** Returns up to `count` random live members, excluding the local node. */
+  sample(count: number, filter: (member: Member) => boolean = () => true): Member[] {
+    const candidates = this.#liveMembers().filter(filter);
+    const chosen = samplePeers(candidates.length, Math.min(count, candidates.length), this.#random);
+    return chosen.map((position) => candidates[position]!);
   }
 
-  /** Joins through these members. Those that never answered are asked again, one with each probe. */
+  /** Joins through the given seed peers. Unresponsive seeds are retried, one per probe interval. */
   join(ids: readonly string[]): void {
     for (const id of ids) {
       if (this.memberOf(id) !== undefined) continue;
-      this.#strangers.add(id);
+      this.#pendingSeeds.add(id);
       this.#send(id, SYNC, 0);
     }
   }
 
-  /** Exchanges all that is known of members. */
-  compareWith(id: string): void {
+  /** Exchanges the full member list with `id`. */
+  syncWith(id: string): void {
     this.#send(id, SYNC, 0);
   }
 
-  /** This one is no member, and need not be asked again. */
-  dismiss(id: string): void {
-    this.#strangers.delete(id);
+  /** Stops retrying a seed that turned out not to be a member. */
+  removeSeed(id: string): void {
+    this.#pendingSeeds.delete(id);
   }
 
-  /** Says goodbye to some, who pass it on. Nothing is sent afterwards. */
+  /** Announces a graceful leave to a few members, which gossip it onward, and stops. */
   leave(status: "left" | "away"): void {
     this.#self = { ...this.#self, status };
-    for (const { id } of this.sample(GOODBYES)) this.#send(id, SYNC_REPLY, 0);
+    for (const { id } of this.sample(LEAVE_FANOUT)) this.#send(id, SYNC_REPLY, 0);
     this.stop();
   }
 
   stop(): void {
-    this.#isOver = true;
+    this.#isStopped = true;
     this.#suspicions.stop();
   }
 
-  /** Processes a message; one that is none is ignored. Returns whether it was one. */
+  /** Handles a membership message. Returns false if it is invalid and was ignored. */
   receive(bytes: Uint8Array): boolean {
     const message = decodeMembership(bytes);
     if (message === undefined || message.sender.id === this.#self.id) return false;
-    const { kind, sender, number, target, note, news } = message;
-    if (this.#isOver || ![sender, ...news].every((member) => this.#hasRoomFor(member))) return true;
-    for (const member of [sender, ...news]) this.#learn(member);
-    this.#correct(sender, news);
-    if (note.length > 0) this.#effects.heard(sender, note);
-    this.#answer(kind, sender.id, number, target);
+    const { kind, sender, seq, target, payload, updates } = message;
+    if (this.#isStopped || ![sender, ...updates].every((member) => this.#ensureCapacity(member)))
+      return true;
+    for (const member of [sender, ...updates]) this.#merge(member);
+    this.#correct(sender, updates);
+    if (payload.length > 0) this.#effects.onProbePayload(sender, payload);
+    this.#dispatch(kind, sender.id, seq, target);
     return true;
   }
 
-  #hasRoomFor(member: Member): boolean {
+  #ensureCapacity(member: Member): boolean {
     if (this.memberOf(member.id) !== undefined) return true;
-    const displaced = displacedBy(member, this.#members.values());
-    for (const gone of displaced ?? []) {
-      this.#members.delete(gone.id);
-      this.#deadSinceMs.delete(gone.id);
-      this.#roster = (this.#roster ^ markOf(gone)) >>> 0;
+    const evictions = selectEvictions(member, this.#members.values());
+    for (const evicted of evictions ?? []) {
+      this.#members.delete(evicted.id);
+      this.#deadSinceMs.delete(evicted.id);
+      this.#roster = (this.#roster ^ hashMember(evicted)) >>> 0;
     }
-    return displaced !== undefined;
+    return evictions !== undefined;
   }
 
   readonly #random = (): number => this.#environment.random();
 
-  #answer(kind: number, from: string, number: number, target: string): void {
-    if (kind === PING) this.#send(from, ACK, number);
-    else if (kind === ACK) this.#probes.answered(number);
-    else if (kind === NACK) this.#probes.refused(number);
+  #dispatch(kind: number, from: string, seq: number, target: string): void {
+    if (kind === PING) this.#send(from, ACK, seq);
+    else if (kind === ACK) this.#probes.onAck(seq);
+    else if (kind === NACK) this.#probes.onNack(seq);
     else if (kind === SYNC) this.#send(from, SYNC_REPLY, 0);
-    else if (kind === ASK) {
-      this.#probes.tryFor(target, (isAlive) => this.#send(from, isAlive ? ACK : NACK, number));
+    else if (kind === PING_REQ) {
+      this.#probes.probeForPeer(target, (isAlive) => this.#send(from, isAlive ? ACK : NACK, seq));
     }
   }
 
-  /** Takes in what is said of a member. */
-  #learn(theirs: Member): void {
-    if (theirs.id === this.#self.id) {
-      this.#refute(theirs);
+  /** Merges a member record into the member list. */
+  #merge(update: Member): void {
+    if (update.id === this.#self.id) {
+      this.#refute(update);
       return;
     }
-    const mine = this.#members.get(theirs.id);
-    const order = mine === undefined ? 1 : compareMembers(theirs, mine);
+    const current = this.#members.get(update.id);
+    const order = current === undefined ? 1 : compareMembers(update, current);
     if (order < 0) return;
-    if (order > 0) this.#accept(mine, theirs);
-    if (theirs.status === "suspect") {
-      const { id, accuser = "" } = theirs;
-      // Each that suspects it on its own is news.
-      if (this.#suspicions.add(id, accuser) && order === 0) this.#spread(theirs);
+    if (order > 0) this.#accept(current, update);
+    if (update.status === "suspect") {
+      const { id, accuser = "" } = update;
+      // Gossip each independent confirmation of a suspicion.
+      if (this.#suspicions.add(id, accuser) && order === 0) this.#broadcast(update);
     }
   }
 
-  #accept(mine: Member | undefined, theirs: Member): void {
-    const { id, status } = theirs;
-    this.#members.set(id, theirs);
-    this.#roster = (this.#roster ^ markOf(mine) ^ markOf(theirs)) >>> 0;
-    this.#strangers.delete(id);
-    this.#spread(theirs);
-    // What was said before, or of an earlier incarnation, does not count any more.
-    this.#suspicions.end(id);
+  #accept(current: Member | undefined, update: Member): void {
+    const { id, status } = update;
+    this.#members.set(id, update);
+    this.#roster = (this.#roster ^ hashMember(current) ^ hashMember(update)) >>> 0;
+    this.#pendingSeeds.delete(id);
+    this.#broadcast(update);
+    // The newer record supersedes any pending suspicion.
+    this.#suspicions.clear(id);
     if (status === "dead") this.#deadSinceMs.set(id, this.#environment.nowMs());
     else this.#deadSinceMs.delete(id);
-    const kind = eventOf(mine, theirs);
-    if (kind !== undefined) this.#effects.changed(kind, theirs);
+    const kind = eventOf(current, update);
+    if (kind !== undefined) this.#effects.changed(kind, update);
   }
 
-  #refute(theirs: Member): void {
+  #refute(update: Member): void {
     const { generation, incarnation, status } = this.#self;
-    if (theirs.generation > generation) this.#effects.outlived(theirs);
-    else if (theirs.generation === generation && theirs.status !== "alive" && status === "alive") {
-      if (theirs.incarnation < incarnation) return;
-      this.#self = { ...this.#self, incarnation: theirs.incarnation + 1 };
+    if (update.generation > generation) this.#effects.superseded(update);
+    else if (update.generation === generation && update.status !== "alive" && status === "alive") {
+      if (update.incarnation < incarnation) return;
+      this.#self = { ...this.#self, incarnation: update.incarnation + 1 };
       this.#probes.health.worsen();
-      this.#spread(this.#self);
+      this.#broadcast(this.#self);
     }
   }
 
   /**
-   * What a member is told with a probe: that it is suspected itself, so that it can refute that, or else whom this one
-   * will count as dead next, so that it can object.
+   * Picks a suspicion to piggyback on a ping to `id`: its own, so that it can refute, or else the
+   * one closest to expiry, so that it can reply with a newer record.
    */
   #accusationFor(id: string): Member | undefined {
     const member = this.#members.get(id);
@@ -285,9 +305,11 @@ export class Membership {
     return next === undefined ? undefined : this.#members.get(next);
   }
 
-  /** Tells a member what is newer than what it says of itself, or of somebody whom it accuses. */
-  #correct(sender: Member, news: readonly Member[]): void {
-    const accused = news.filter(({ status }) => status === "suspect" || status === "dead");
+  /**
+   * Replies with a newer record if the sender's record of itself or of an accused member is stale.
+   */
+  #correct(sender: Member, updates: readonly Member[]): void {
+    const accused = updates.filter(({ status }) => status === "suspect" || status === "dead");
     for (const member of [sender, ...accused]) {
       const known = this.memberOf(member.id)!;
       if (compareMembers(member, known) >= 0) continue;
@@ -297,52 +319,54 @@ export class Membership {
   }
 
   #probe(): void {
-    this.#later(this.#options.probeIntervalMs, () => this.#probe());
-    const target = this.#next();
-    if (target !== undefined) this.#probes.begin(target);
-    // Without them two halves of a mesh would never find each other again.
-    const silent = [...this.#strangers, ...this.#deadSinceMs.keys()];
-    if (silent.length > 0) this.#send(silent[randomBelow(this.#random, silent.length)]!, SYNC, 0);
+    this.#schedule(this.#options.probeIntervalMs, () => this.#probe());
+    const target = this.#nextTarget();
+    if (target !== undefined) this.#probes.probe(target);
+    // Contact dead members and pending seeds, or a partitioned mesh would never reconnect.
+    const unreachable = [...this.#pendingSeeds, ...this.#deadSinceMs.keys()];
+    if (unreachable.length > 0)
+      this.#send(unreachable[randomBelow(this.#random, unreachable.length)]!, SYNC, 0);
   }
 
   /**
-   * Whom to probe. By the time that all share, members take turns, so each is probed by another one in every period.
+   * Picks the next probe target. Members rotate in lockstep using mesh time, so every member is
+   * probed once per interval.
    */
-  #next(): string | undefined {
-    const ids = [this.#self, ...this.#living()].map(({ id }) => id).sort();
+  #nextTarget(): string | undefined {
+    const ids = [this.#self, ...this.#liveMembers()].map(({ id }) => id).sort();
     if (ids.length === 1) return undefined;
     const turn =
       Math.floor(this.#effects.nowMs() / this.#options.probeIntervalMs) % (ids.length - 1);
     return ids[(ids.indexOf(this.#self.id) + 1 + turn) % ids.length];
   }
 
-  #accuse(id: string): void {
+  #suspect(id: string): void {
     const member = this.#members.get(id);
-    if (this.#isOver || member === undefined || !isLiving(member)) return;
-    this.#learn({ ...member, status: "suspect", accuser: this.#self.id });
+    if (this.#isStopped || member === undefined || !isLive(member)) return;
+    this.#merge({ ...member, status: "suspect", accuser: this.#self.id });
   }
 
   #declareDead(id: string): void {
     const member = this.#members.get(id);
-    if (member?.status === "suspect") this.#learn({ ...member, status: "dead" });
+    if (member?.status === "suspect") this.#merge({ ...member, status: "dead" });
   }
 
-  #spread(member: Member): void {
+  #broadcast(member: Member): void {
     this.#rumors.add(member);
-    if (this.#isRumoring) return;
-    this.#isRumoring = true;
-    this.#later(this.#options.rumorIntervalMs, () => this.#tellRumors());
+    if (this.#isGossipScheduled) return;
+    this.#isGossipScheduled = true;
+    this.#schedule(this.#options.rumorIntervalMs, () => this.#gossip());
   }
 
-  #tellRumors(): void {
-    this.#isRumoring = this.#rumors.size > 0;
-    if (!this.#isRumoring) return;
-    for (const { id } of this.#hearers()) this.#send(id, RUMORS, 0);
-    this.#later(this.#options.rumorIntervalMs, () => this.#tellRumors());
+  #gossip(): void {
+    this.#isGossipScheduled = this.#rumors.size > 0;
+    if (!this.#isGossipScheduled) return;
+    for (const { id } of this.#gossipTargets()) this.#send(id, RUMORS, 0);
+    this.#schedule(this.#options.rumorIntervalMs, () => this.#gossip());
   }
 
-  /** Living members and those that died lately, by chance. */
-  #hearers(): Member[] {
+  /** Picks random gossip targets among live and recently dead members. */
+  #gossipTargets(): Member[] {
     const nowMs = this.#environment.nowMs();
     const all = [...this.#members.values()].filter(
       ({ id, status }) =>
@@ -350,12 +374,12 @@ export class Membership {
         status === "suspect" ||
         nowMs - (this.#deadSinceMs.get(id) ?? -Infinity) < DEAD_RUMOR_MS,
     );
-    const chosen = samplePeers(all.length, Math.min(RUMOR_PEERS, all.length), this.#random);
+    const chosen = samplePeers(all.length, Math.min(RUMOR_FANOUT, all.length), this.#random);
     return chosen.map((position) => all[position]!);
   }
 
   #syncWithAny(): void {
-    this.#later(this.#syncMs(), () => this.#syncWithAny());
+    this.#schedule(this.#syncMs(), () => this.#syncWithAny());
     for (const { id } of this.sample(1)) this.#send(id, SYNC, 0);
   }
 
@@ -364,25 +388,25 @@ export class Membership {
     return SYNC_MS * scale * (0.5 + this.#random());
   }
 
-  #living(): Member[] {
-    return [...this.#members.values()].filter(isLiving);
+  #liveMembers(): Member[] {
+    return [...this.#members.values()].filter(isLive);
   }
 
-  #send(to: string, kind: number, number: number, target = "", first?: Member): void {
+  #send(to: string, kind: number, seq: number, target = "", first?: Member): void {
     const isSync = kind === SYNC || kind === SYNC_REPLY;
-    const note = kind === PING || kind === ACK ? this.#effects.note() : new Uint8Array();
-    const timesMax = RUMOR_TIMES * Math.ceil(Math.log10(this.size + 1));
-    const news = isSync
+    const payload = kind === PING || kind === ACK ? this.#effects.probePayload() : new Uint8Array();
+    const transmitsMax = RETRANSMIT_MULTIPLIER * Math.ceil(Math.log10(this.size + 1));
+    const updates = isSync
       ? Array.from(this.#members.values(), encodeMember)
-      : this.#rumors.take(RUMOR_BYTES_MAX, timesMax);
-    if (first !== undefined) news.unshift(encodeMember(first));
-    const head = { kind, sender: this.#self, number, target, note };
-    this.#effects.send(to, encodeMembership(head, news), !isSync);
+      : this.#rumors.take(RUMOR_BYTES_MAX, transmitsMax);
+    if (first !== undefined) updates.unshift(encodeMember(first));
+    const head = { kind, sender: this.#self, seq, target, payload };
+    this.#effects.send(to, encodeMembership(head, updates), !isSync);
   }
 
-  #later(delayMs: number, action: () => void): void {
+  #schedule(delayMs: number, action: () => void): void {
     this.#environment.after(delayMs, () => {
-      if (!this.#isOver) action();
+      if (!this.#isStopped) action();
     });
   }
 }

@@ -1,8 +1,8 @@
 /**
- * What members say about each other.
+ * Wire format of membership messages.
  *
  * ```text
- * message   kind, the sender as a member, number of a probe, [ASK: whom to probe], note, members: count and each
+ * message   kind, sender record, probe sequence number, [PING_REQ: target], payload, count, records
  * ```
  *
  * @module
@@ -10,54 +10,54 @@
 import { ByteReader, ByteWriter } from "../crdt/bytes.ts";
 import { type Member, readMember, writeMember } from "./member.ts";
 
-/** Kinds of messages. */
+/** Message kinds. */
 export const PING = 1;
 export const ACK = 2;
-export const ASK = 3;
+export const PING_REQ = 3;
 export const NACK = 4;
 export const RUMORS = 5;
 export const SYNC = 6;
 export const SYNC_REPLY = 7;
 
-/** The least that a member takes. */
+/** Minimum encoded size of a member record. */
 const MEMBER_BYTES_MIN = 6;
 
-interface Head {
+interface Header {
   readonly kind: number;
   readonly sender: Member;
-  /** Of the probe that it belongs to, or 0. */
-  readonly number: number;
-  /** Who is to be probed. */
+  /** Probe sequence number, or 0 if the message is not part of a probe. */
+  readonly seq: number;
+  /** Target of an indirect probe. */
   readonly target: string;
-  readonly note: Uint8Array;
+  readonly payload: Uint8Array;
 }
 
-/** @param news Encoded members. */
-export function encodeMembership(head: Head, news: readonly Uint8Array[]): Uint8Array {
-  const { kind, sender, number, target, note } = head;
+/** @param updates Encoded member records. */
+export function encodeMembership(header: Header, updates: readonly Uint8Array[]): Uint8Array {
+  const { kind, sender, seq, target, payload } = header;
   const writer = new ByteWriter().number(kind);
   writeMember(writer, sender);
-  writer.number(number);
-  if (kind === ASK) writer.text(target);
-  writer.bytes(note).number(news.length);
-  for (const member of news) writer.raw(member);
+  writer.number(seq);
+  if (kind === PING_REQ) writer.text(target);
+  writer.bytes(payload).number(updates.length);
+  for (const member of updates) writer.raw(member);
   return writer.finish();
 }
 
-/** `undefined` for anything else. */
+/** Decodes a membership message, or returns `undefined` if it is malformed. */
 export function decodeMembership(
   bytes: Uint8Array,
-): (Head & { readonly news: readonly Member[] }) | undefined {
+): (Header & { readonly updates: readonly Member[] }) | undefined {
   const reader = new ByteReader(bytes);
   const kind = reader.number();
   const sender = readMember(reader);
-  const number = reader.number();
-  const target = kind === ASK ? reader.text() : "";
-  const note = reader.bytes();
-  const news: Member[] = [];
+  const seq = reader.number();
+  const target = kind === PING_REQ ? reader.text() : "";
+  const payload = reader.bytes();
+  const updates: Member[] = [];
   for (let count = reader.count(MEMBER_BYTES_MIN); count > 0 && reader.ok; count--)
-    news.push(readMember(reader));
-  return reader.end ? { kind, sender, number, target, note, news } : undefined;
+    updates.push(readMember(reader));
+  return reader.end ? { kind, sender, seq, target, payload, updates } : undefined;
 }
 
 export function encodeMember(member: Member): Uint8Array {

@@ -1,117 +1,158 @@
 /**
- * Maps whose values are merged instead of replaced, and counters: what any node adds counts.
+ * Counters and maps that merge concurrent values instead of overwriting them.
  *
  * @module
  */
 import { stringifyJson } from "../engine/json.ts";
 import type { Change } from "./collections.ts";
-import { tellAll } from "./listeners.ts";
+import { emitAll } from "./listeners.ts";
 import type { MeshStore, StoredChange } from "./mesh_store.ts";
-import { BEST, COUNTS, mergedBy, type Merge, SEPARATOR, type Sharing } from "./shares.ts";
+import {
+  MAX,
+  SUM,
+  createAggregator,
+  type Merge,
+  SEPARATOR,
+  type Aggregator,
+} from "./contributions.ts";
 import { type Json, KIND, prefixOf } from "./values.ts";
 
-/** `max`: the largest number of all stands. `sum`: all that was added counts, once each. */
+/**
+ * A rule for combining values: `max` keeps the largest number, `sum` counts each addition exactly
+ * once, and a function defines a custom merge.
+ */
 export type MergeRule<V extends Json> = "max" | "sum" | Merge<V>;
 
+/**
+ * A replicated map that combines values with a {@linkcode MergeRule}. Create one with `Mesh.map()`.
+ */
 export class MergedMap<V extends Json> {
   readonly #store: MeshStore;
   readonly #prefix: string;
-  readonly #sharing: Sharing<V, Json>;
-  /** For each key the shares in its value, by life and in the same order everywhere. */
-  readonly #shares = new Map<string, ReadonlyMap<string, Json>>();
+  readonly #aggregator: Aggregator<V, Json>;
+  /** Contributions to each key, sorted by generation so that all nodes merge in the same order. */
+  readonly #contributions = new Map<string, ReadonlyMap<string, Json>>();
   readonly #listeners = new Set<(change: Change<V>) => void>();
 
+  /** Internal. Applications get collections from the methods of `Mesh`. */
   constructor(store: MeshStore, name: string, merge: MergeRule<V>) {
     this.#store = store;
     this.#prefix = prefixOf(merge === "sum" ? KIND.counter : KIND.merged, name);
-    this.#sharing = sharingOf(merge);
-    for (const [key, share] of store.entries(this.#prefix)) this.#note(key, share as Json);
+    this.#aggregator = aggregatorFor(merge);
+    for (const [key, contribution] of store.entries(this.#prefix))
+      this.#record(key, contribution as Json);
     store.listen(this.#prefix, (change) => this.#changed(change));
-    store.share(this.#prefix, this.#sharing);
+    store.registerCompactor(this.#prefix, this.#aggregator);
   }
 
+  /** Returns the merged value of `key`, or `undefined` if it is absent. */
   get(key: string): V | undefined {
-    const shares = this.#shares.get(key);
-    return shares && this.#sharing.total(shares);
+    const contributions = this.#contributions.get(key);
+    return contributions && this.#aggregator.total(contributions);
   }
 
+  /** Returns whether `key` exists in the local replica. */
   has(key: string): boolean {
-    return this.#shares.has(key);
+    return this.#contributions.has(key);
   }
 
-  /** Adds `value` to what is there, or merges it into that. */
+  /**
+   * Merges `value` into the current value of `key`.
+   *
+   * @throws InvalidTypeError if the result is not JSON.
+   * @throws InvalidValueError if a number is not finite, or the key or result is too large.
+   * @throws MeshClosedError if the mesh is closed.
+   */
   add(key: string, value: V): void {
-    const before = this.#shares.get(key)?.get(this.#store.writer);
-    const after = this.#sharing.add(before, value);
-    const own = this.#prefix + key + SEPARATOR + this.#store.writer;
-    if (stringifyJson(after) !== stringifyJson(before)) this.#store.set(own, after);
+    const before = this.#contributions.get(key)?.get(this.#store.writer);
+    const after = this.#aggregator.add(before, value);
+    const localKey = this.#prefix + key + SEPARATOR + this.#store.writer;
+    if (stringifyJson(after) !== stringifyJson(before)) this.#store.set(localKey, after);
   }
 
-  /** Returns whether there was anything to delete. What others add at the same time may go with it. */
+  /**
+   * Deletes `key` and returns whether it existed. Concurrent additions may be deleted as well.
+   *
+   * @throws MeshClosedError if the key exists and the mesh is closed.
+   */
   delete(key: string): boolean {
-    const generations = [...(this.#shares.get(key)?.keys() ?? [])];
+    const generations = [...(this.#contributions.get(key)?.keys() ?? [])];
     for (const generation of generations)
       this.#store.delete(this.#prefix + key + SEPARATOR + generation);
     return generations.length > 0;
   }
 
-  /** All keys, or those that begin with `prefix`, ascending. */
+  /**
+   * Iterates over entries in ascending key order, optionally only keys that start with `prefix`.
+   */
   *entries({ prefix = "" }: { readonly prefix?: string } = {}): Generator<[key: string, value: V]> {
-    const keys = [...this.#shares.keys()].filter((key) => key.startsWith(prefix));
+    const keys = [...this.#contributions.keys()].filter((key) => key.startsWith(prefix));
     for (const key of keys.sort()) if (this.has(key)) yield [key, this.get(key)!];
   }
 
-  /** Calls `listener` with every change, of this node too. Returns how to end that. */
+  /** Adds a listener for local and remote changes and returns an unsubscribe function. */
   onChange(listener: (change: Change<V>) => void): () => void {
     this.#listeners.add(listener);
     return () => void this.#listeners.delete(listener);
   }
 
-  #changed({ key: whole, value: share, by }: StoredChange): void {
-    const key = whole.slice(0, whole.lastIndexOf(SEPARATOR));
+  #changed({ key: storedKey, value: contribution, origin }: StoredChange): void {
+    const key = storedKey.slice(0, storedKey.lastIndexOf(SEPARATOR));
     const before = this.get(key);
-    this.#note(whole, share as Json | undefined);
+    this.#record(storedKey, contribution as Json | undefined);
     const value = this.get(key);
-    // A life may only have taken over the share of an earlier one.
+    // The merged value is unchanged when a generation only adopts an older generation's
+    // contribution.
     if (stringifyJson(value) === stringifyJson(before)) return;
-    tellAll(this.#listeners, { key, value, by });
+    emitAll(this.#listeners, { key, value, origin });
   }
 
-  #note(whole: string, share: Json | undefined): void {
-    const end = whole.lastIndexOf(SEPARATOR);
-    const [key, generation] = [whole.slice(0, end), whole.slice(end + SEPARATOR.length)];
-    const shares = new Map(this.#shares.get(key));
-    if (share === undefined) shares.delete(generation);
-    else shares.set(generation, share);
-    const sorted = [...shares].sort(([a], [b]) => (a < b ? -1 : 1));
-    if (shares.size > 0) this.#shares.set(key, new Map(sorted));
-    else this.#shares.delete(key);
+  #record(storedKey: string, contribution: Json | undefined): void {
+    const end = storedKey.lastIndexOf(SEPARATOR);
+    const [key, generation] = [storedKey.slice(0, end), storedKey.slice(end + SEPARATOR.length)];
+    const contributions = new Map(this.#contributions.get(key));
+    if (contribution === undefined) contributions.delete(generation);
+    else contributions.set(generation, contribution);
+    const sorted = [...contributions].sort(([a], [b]) => (a < b ? -1 : 1));
+    if (contributions.size > 0) this.#contributions.set(key, new Map(sorted));
+    else this.#contributions.delete(key);
   }
 }
 
-/** A number that everybody adds to. */
+/**
+ * A replicated counter that any node can increment or decrement. Create one with `Mesh.counter()`.
+ */
 export class MeshCounter {
   readonly #counts: MergedMap<number>;
 
+  /** Internal. Applications get collections from the methods of `Mesh`. */
   constructor(store: MeshStore, name: string) {
     this.#counts = new MergedMap(store, name, "sum");
   }
 
+  /** Sum of all additions known to this node, initially 0. */
   get value(): number {
     return this.#counts.get("") ?? 0;
   }
 
-  /** Adds `by`, which may be negative. */
-  add(by = 1): void {
-    this.#counts.add("", by);
+  /**
+   * Adds to the counter.
+   *
+   * @param delta Amount to add; may be negative. Defaults to 1.
+   * @throws InvalidValueError if `delta` is not finite.
+   * @throws MeshClosedError if the mesh is closed.
+   */
+  add(delta = 1): void {
+    this.#counts.add("", delta);
   }
 
-  onChange(listener: (value: number, by: string) => void): () => void {
-    return this.#counts.onChange(({ value = 0, by }) => listener(value, by));
+  /** Adds a listener for local and remote changes and returns an unsubscribe function. */
+  onChange(listener: (value: number, origin: string) => void): () => void {
+    return this.#counts.onChange(({ value = 0, origin }) => listener(value, origin));
   }
 }
 
-function sharingOf<V extends Json>(merge: MergeRule<V>): Sharing<V, Json> {
-  if (typeof merge === "function") return mergedBy(merge) as Sharing<V, Json>;
-  return (merge === "sum" ? COUNTS : BEST) as Sharing<Json, Json> as Sharing<V, Json>;
+function aggregatorFor<V extends Json>(merge: MergeRule<V>): Aggregator<V, Json> {
+  if (typeof merge === "function") return createAggregator(merge) as Aggregator<V, Json>;
+  return (merge === "sum" ? SUM : MAX) as Aggregator<Json, Json> as Aggregator<V, Json>;
 }

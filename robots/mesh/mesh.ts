@@ -1,27 +1,29 @@
 /**
- * State that Node programs share, without a server in the middle.
+ * Peer-to-peer replicated state for Node programs.
  *
  * @module
  */
-import { generationName, nodeOf } from "../crdt/lives.ts";
+import { InvalidTypeError, InvalidValueError } from "../errors.ts";
+import { generationName, nodeOf } from "../crdt/generations.ts";
 import { quote } from "../engine/format.ts";
 import type { RobotId } from "../engine/ids.ts";
 import { REAL_TIME } from "../platform/clock.ts";
 import { type Journal, openJournal, withoutRecords } from "../storage/journal.ts";
 import { ChangeQueue } from "./changes.ts";
 import { type Change, MeshLog, MeshMap, MeshSet } from "./collections.ts";
+import { MeshClosedError, NameConflictError } from "./errors.ts";
 import { MergedMap, type MergeRule, MeshCounter } from "./merged_map.ts";
 import { Listeners } from "./listeners.ts";
 import { Flushes } from "./flushes.ts";
-import { handOver } from "./hand_over.ts";
+import { drain } from "./drain.ts";
 import type { Member } from "./member.ts";
 import type { MemberEventKind } from "./membership.ts";
 import { senderOf } from "./message.ts";
-import { newGeneration } from "../engine/life_number.ts";
-import { MeshCore, type MeshEnvironment } from "./mesh_core.ts";
+import { newGeneration } from "../engine/generation.ts";
+import { MeshCore, type MeshCoreOptions, type MeshEnvironment } from "./mesh_core.ts";
 import { checkOptions, type MeshOptions } from "./mesh_options.ts";
 import {
-  greetRegularly,
+  connectPeriodically,
   type Keyring,
   type MeshTransport,
   openUdp,
@@ -29,19 +31,37 @@ import {
 } from "./mesh_transport.ts";
 import type { MeshEvents, MeshPeer, MeshStatus } from "./mesh_status.ts";
 import { MeshStore } from "./mesh_store.ts";
-import { OwnTimers } from "./own_timers.ts";
-import type { Merge } from "./shares.ts";
-import type { Json, Value, Writable } from "./values.ts";
+import { TimerGroup } from "./timer_group.ts";
+import type { Merge } from "./contributions.ts";
+import type { Json, Value, MeshInput } from "./values.ts";
 
-const WRONG_CLOCK_MS = 1000;
-
-/** A node that has been there for less has to go when two have one name. */
+/** A node that joined less than this long ago gives way in a name conflict. */
 const NEWCOMER_MS = 5000;
 
-/** Lives that a newcomer may begin because others know later ones of its name: with few both would leave. */
-const OUTLIVED_MAX = 10;
+/**
+ * Number of times a newly joined node may be superseded before it leaves. With a low limit, both
+ * conflicting nodes could leave.
+ */
+const SUPERSEDED_MAX = 10;
 
+/**
+ * A node in a peer-to-peer, eventually consistent key-value store. Reads and writes are local and
+ * synchronous. Changes spread by gossip (Demers et al. 1987), and failures are detected with SWIM
+ * (Das, Gupta and Motivala 2002).
+ *
+ * @example
+ * ```ts
+ * import { Mesh } from "./mesh.ts";
+ * const a = await Mesh.open({ id: "a" });
+ * a.set("message", "hello");
+ * const b = await Mesh.open({ id: "b", peers: [a.status().address] });
+ * await b.joined();
+ * console.log(b.get("message")); // hello
+ * await Promise.all([a.close(), b.close()]);
+ * ```
+ */
 export class Mesh implements AsyncDisposable {
+  /** This node's ID. */
   readonly id: string;
   readonly #transport: MeshTransport;
   readonly #journal: Journal | undefined;
@@ -49,28 +69,34 @@ export class Mesh implements AsyncDisposable {
   readonly #options: MeshOptions;
   readonly #store: MeshStore;
   readonly #map: MeshMap;
-  readonly #listeners = new Listeners<MeshEvents>(["change", "peer", "note", "conflict", "ended"]);
-  /** When it first met another member. */
-  #metMs: number | undefined;
-  /** Whether it was new in the mesh when somebody else with its name was noticed. */
+  readonly #listeners = new Listeners<MeshEvents>([
+    "change",
+    "peer",
+    "probePayload",
+    "conflict",
+    "nameConflict",
+  ]);
+  /** Time of the first contact with another member. */
+  #firstContactMs: number | undefined;
+  /** Whether this node had only just joined when it was first superseded. */
   #isNewcomer: boolean | undefined;
   readonly #joined = Promise.withResolvers<void>();
-  readonly #timers = new OwnTimers();
+  readonly #timers = new TimerGroup();
   readonly #queues = new Set<ChangeQueue<Change>>();
   readonly #collections = new Map<string, unknown>();
   #core: MeshCore;
-  #outlived = 0;
+  #supersededCount = 0;
   readonly #flushes = new Flushes();
   #closing: Promise<void> | undefined;
-  #cutOff: ReadonlySet<string> | "everybody" = new Set();
-  #attachment: (() => Uint8Array) | undefined;
+  #partitionedFrom: ReadonlySet<string> | "all" = new Set();
+  #getProbePayload: (() => Uint8Array) | undefined;
 
   private constructor(
     options: MeshOptions,
     transport: MeshTransport,
     journal: Journal | undefined,
     generation: number,
-    before: MeshCore | undefined,
+    previous: MeshCore | undefined,
   ) {
     this.id = options.id;
     this.#options = options;
@@ -80,40 +106,47 @@ export class Mesh implements AsyncDisposable {
       ...REAL_TIME,
       after: this.#timers.after,
       wallMs: Date.now,
-      durable: (done, rewrite) => void this.#keep(done, rewrite),
-      send: (to, message, once) => {
-        if (this.#isCutOff(to)) return;
-        // It was closed meanwhile.
-        this.#transport.send(to as RobotId, message, { once }).catch(() => {});
+      persist: (done, rewrite) => void this.#persist(done, rewrite),
+      send: (to, message, unreliable) => {
+        if (this.#isPartitionedFrom(to)) return;
+        // The transport may have been closed in the meantime.
+        this.#transport.send(to as RobotId, message, { unreliable }).catch(() => {});
       },
       changed: (kind, member) => this.#memberChanged(kind, member),
       keysChanged: (keys) => this.#store.keysChanged(keys),
-      agreed: this.#joined.resolve,
-      outlived: (later, address) => this.#beginAgain(later, address),
-      inherited: (isKnown) => this.#store.inherit(isKnown),
-      attachment: () => this.#attachment?.(),
-      attached: (id, bytes) => this.#listeners.tell("note", { id, bytes }),
+      synced: this.#joined.resolve,
+      superseded: (newer, address) => this.#startNewGeneration(newer, address),
+      inherited: (isReplicated) => this.#store.inherit(isReplicated),
+      attachment: () => this.#getProbePayload?.(),
+      onAttachment: (id, bytes) => this.#listeners.emit("probePayload", { id, bytes }),
     };
-    // Whoever does not wait for it need not hear that it never happened.
+    // Avoid an unhandled rejection if `joined()` is never awaited.
     this.#joined.promise.catch(() => {});
-    this.#core = this.#begin(generation, before);
+    this.#core = this.#createCore(generation, previous);
     this.#store = new MeshStore(this.#core);
     this.#map = new MeshMap(this.#store, "");
-    this.#store.listen("m\0", ({ key, value, by, isContested }) => {
-      const change = { key, value, by };
-      this.#listeners.tell("change", change);
+    this.#store.listen("m\0", ({ key, value, origin, isContested }) => {
+      const change = { key, value, origin };
+      this.#listeners.emit("change", change);
       for (const queue of this.#queues) queue.add(change);
-      if (isContested) this.#listeners.tell("conflict", change);
+      if (isContested) this.#listeners.emit("conflict", change);
     });
   }
 
   /**
-   * Joins a mesh, or begins one.
+   * Starts a node and begins joining `options.peers`, or starts a new mesh if there are none. Does
+   * not wait for the initial sync; see {@linkcode Mesh.joined}.
    *
-   * @param before One that has ended, because its name was taken: this one goes on with all that it held.
-   * @throws RangeError for a name that no node can have, and options that cannot be meant; what the transport throws.
+   * @param previous A mesh that closed after a name conflict. The new node takes over its state.
+   * @throws InvalidValueError if an option is invalid.
+   * @throws KeyRequiredError if `bind` is not a loopback address and neither `keys` nor `insecure`
+   *   is set.
+   * @throws StorageLockedError if `dir` is already in use.
+   * @throws StorageCorruptError if the journal in `dir` is corrupt.
+   * @throws StorageUnavailableError if `dir` is not a writable directory.
+   * @throws Error with a system code such as `EADDRINUSE` if the socket cannot be bound.
    */
-  static async open(options: MeshOptions, before?: Mesh): Promise<Mesh> {
+  static async open(options: MeshOptions, previous?: Mesh): Promise<Mesh> {
     checkOptions(options);
     const { id, dir, peers = [] } = options;
     const journal = dir === undefined ? undefined : await openJournal(dir);
@@ -124,9 +157,16 @@ export class Mesh implements AsyncDisposable {
         await journal?.close();
         throw error;
       }));
-    const mesh = new Mesh(options, transport, journal, generation, before && before.#core);
-    transport.onPeer?.(({ id: peer, generation: theirs }) => {
-      if (peer === id) mesh.#metNamesake(theirs);
+    let mesh: Mesh;
+    try {
+      mesh = new Mesh(options, transport, journal, generation, previous && previous.#core);
+    } catch (error) {
+      // Replaying the journal failed, so release the socket and the directory lock.
+      await Promise.all([transport.close(), journal?.close()]);
+      throw error;
+    }
+    transport.onPeer?.(({ id: peer, generation: peerGeneration }) => {
+      if (peer === id) mesh.#onNameConflict(peerGeneration);
       else if (!mesh.#core.observers.ids.includes(peer)) mesh.#core.membership.join([peer]);
     });
     try {
@@ -139,14 +179,16 @@ export class Mesh implements AsyncDisposable {
   }
 
   /**
-   * Resolves once this node holds what another one held: whoever reads before may miss what was written earlier. Waits
-   * as long as there is no other node; rejects when the mesh is closed before.
+   * Resolves once the initial sync with a peer is complete. Reads before then may miss existing
+   * data. Stays pending while there are no peers.
+   *
+   * @throws MeshClosedError if the mesh is closed first.
    */
   joined(): Promise<void> {
     return this.#joined.promise;
   }
 
-  /** The members of the mesh but this one. */
+  /** All other known members, including those that have failed or left. */
   get peers(): readonly MeshPeer[] {
     return this.#core.membership.members
       .filter(({ id }) => id !== this.id)
@@ -159,161 +201,218 @@ export class Mesh implements AsyncDisposable {
   }
 
   /**
-   * The keys that all nodes have. To change them while the mesh goes on, `add` the new one at every node, then
-   * `use` it at every node, then `remove` the old one at every node.
+   * The encryption keyring. To rotate keys without downtime, `add` the new key on every node, then
+   * `use` it on every node, then `remove` the old key on every node.
    *
-   * @throws TypeError when the transport does not encrypt.
+   * @throws InvalidTypeError if the transport does not support encryption.
    */
-  get keys(): Keyring {
-    const { keys } = this.#transport;
-    if (keys !== undefined) return keys;
-    throw new TypeError("cannot change the keys because this transport has none");
+  get keyring(): Keyring {
+    const { keyring } = this.#transport;
+    if (keyring !== undefined) return keyring;
+    throw new InvalidTypeError("cannot access keyring: the transport does not support encryption");
   }
 
+  /** Returns a snapshot of this node's view of the mesh. */
   status(): MeshStatus {
-    const { members } = this.#core.membership;
-    const wrong = members.filter(({ id }) => Math.abs(this.#core.skewMsOf(id)) >= WRONG_CLOCK_MS);
     return {
       id: this.id,
       address: this.#transport.address ?? "",
-      keys: this.#map.size,
+      keyCount: this.#map.size,
       alive: this.#core.membership.size - 1,
       observers: this.#core.observers.ids,
-      wrongClocks: wrong.map(({ id }) => id),
-      cutOff: this.#cutOff === "everybody" ? this.peers.map(({ id }) => id) : [...this.#cutOff],
+      skewedNodes: this.#core.skewedNodes,
+      partitionedFrom:
+        this.#partitionedFrom === "all"
+          ? this.peers.map(({ id }) => id)
+          : [...this.#partitionedFrom],
     };
   }
 
-  /** The time that the clocks of all members agree on: milliseconds since the Unix epoch. */
+  /** Returns the mesh time shared by all members, in milliseconds since the Unix epoch. */
   nowMs(): number {
     return this.#core.nowMs();
   }
 
+  /** Returns the value of `key` in the local replica, or `undefined` if it is absent. */
   get(key: string): Value | undefined {
     return this.#map.get(key);
   }
 
-  set(key: string, value: Writable, options?: { readonly ephemeral?: boolean }): void {
+  /**
+   * Sets `key` to a JSON value or bytes (at most 100 KiB). The write applies locally at once and
+   * replicates in the background; the last write wins.
+   *
+   * @param options With `ephemeral: true`, the key is visible only while this node is alive.
+   *   Defaults to false.
+   * @throws InvalidTypeError if the value is neither JSON nor a Uint8Array.
+   * @throws InvalidValueError if the value is too large, or the key is too long or not valid
+   *   Unicode.
+   * @throws MeshClosedError if the mesh is closed.
+   */
+  set(key: string, value: MeshInput, options?: { readonly ephemeral?: boolean }): void {
     this.#map.set(key, value as Value, options);
   }
 
+  /**
+   * Deletes `key` and returns whether it existed.
+   *
+   * @throws MeshClosedError if the key exists and the mesh is closed.
+   */
   delete(key: string): boolean {
     return this.#map.delete(key);
   }
 
+  /**
+   * Iterates over entries in ascending key order, optionally only keys that start with `prefix`.
+   */
   entries(options?: { readonly prefix?: string }): IterableIterator<[string, Value]> {
     return this.#map.entries(options);
   }
 
-  /** Changes from now on, of this node too, until the loop ends or the mesh is closed. */
+  /**
+   * Iterates over future local and remote changes to the default map until the mesh is closed. A
+   * slow consumer receives only the latest change to each key.
+   */
   changes(): AsyncIterableIterator<Change> {
     const queue = new ChangeQueue<Change>(() => void this.#queues.delete(queue));
-    if (this.#core.isOver) void queue.return();
+    if (this.#core.isStopped) void queue.return();
     else this.#queues.add(queue);
     return queue;
   }
 
-  /** Calls `listener` from now on. Returns how to end that. */
-  on<K extends keyof MeshEvents>(event: K, listener: (told: MeshEvents[K]) => void): () => void {
+  /**
+   * Adds a listener for one of the {@linkcode MeshEvents} and returns an unsubscribe function.
+   *
+   * @throws InvalidTypeError if the event is unknown or the listener is not a function.
+   */
+  on<K extends keyof MeshEvents>(event: K, listener: (payload: MeshEvents[K]) => void): () => void {
     return this.#listeners.add(event, listener);
   }
 
   /**
-   * A map with a name of its own. All nodes must say the same of it.
+   * Returns the map called `name`. All nodes must use the same merge rule for it.
    *
-   * @param options `merge`: what stands of values that were written at the same time. `last`: the last one. `max`: the
-   * largest number. `sum`: all that was added. A function merges two values; the order must not matter, nor whether
-   * one comes twice.
+   * @param options `merge` selects how concurrent writes combine: `last` (the default) keeps the
+   *   last write, `max` keeps the largest number, and `sum` adds them up. A custom function must be
+   *   commutative, associative and idempotent.
+   * @throws InvalidValueError if `merge` is invalid or `name` contains a NUL character.
    */
-  map<V extends Writable = Value>(name: string, options?: { readonly merge?: "last" }): MeshMap<V>;
+  map<V extends MeshInput = Value>(name: string, options?: { readonly merge?: "last" }): MeshMap<V>;
+  /** Returns the map called `name` that keeps the maximum or the sum for each key. */
   map(name: string, options: { readonly merge: "max" | "sum" }): MergedMap<number>;
+  /** Returns the map called `name` that combines values with a custom merge function. */
   map<V extends Json>(name: string, options: { readonly merge: Merge<V> }): MergedMap<V>;
   map<V extends Json>(
     name: string,
     { merge = "last" }: { readonly merge?: "last" | MergeRule<V> } = {},
   ): MeshMap | MergedMap<V> {
-    if (merge === "last") return this.#once(`last ${name}`, () => new MeshMap(this.#store, name));
+    if (merge === "last") return this.#cached(`last ${name}`, () => new MeshMap(this.#store, name));
     if (typeof merge !== "function" && merge !== "max" && merge !== "sum")
-      throw new RangeError(
-        `cannot merge because merge must be last, max, sum or a function: got ${quote(merge)}`,
+      throw new InvalidValueError(
+        `merge must be last, max, sum or a function, got ${quote(merge)}`,
       );
     const rule = typeof merge === "string" ? merge : "own";
-    return this.#once(`${rule} ${name}`, () => new MergedMap(this.#store, name, merge));
+    return this.#cached(`${rule} ${name}`, () => new MergedMap(this.#store, name, merge));
   }
 
-  /** A number that everybody adds to. */
+  /**
+   * Returns the counter called `name`.
+   *
+   * @throws InvalidValueError if `name` contains a NUL character.
+   */
   counter(name: string): MeshCounter {
-    return this.#once(`counter ${name}`, () => new MeshCounter(this.#store, name));
+    return this.#cached(`counter ${name}`, () => new MeshCounter(this.#store, name));
   }
 
-  /** A set of JSON values. */
-  collection<V extends Json>(name: string): MeshSet<V> {
-    return this.#once(`set ${name}`, () => new MeshSet<V>(this.#store, name));
+  /**
+   * Returns the set of JSON values called `name`.
+   *
+   * @throws InvalidValueError if `name` contains a NUL character.
+   */
+  valueSet<V extends Json>(name: string): MeshSet<V> {
+    return this.#cached(`set ${name}`, () => new MeshSet<V>(this.#store, name));
   }
 
-  /** Values in the order in which they were appended. */
-  log<V extends Writable = Value>(name: string): MeshLog<V> {
-    return this.#once(
+  /**
+   * Returns the append-only log called `name`.
+   *
+   * @throws InvalidValueError if `name` contains a NUL character.
+   */
+  log<V extends MeshInput = Value>(name: string): MeshLog<V> {
+    return this.#cached(
       `log ${name}`,
       () => new MeshLog<V>(this.#store, name, () => this.#core.nowMs()),
     );
   }
 
   /**
-   * Resolves when all that was written until now outlives this node: with `dir` it is on the disk, without it
-   * another node has it. Rejects when the disk fails, or the mesh is closed before.
+   * Resolves once all previous local writes would survive a crash of this node: they are on disk if
+   * `dir` is set, or replicated to a peer otherwise.
+   *
+   * @throws MeshClosedError if the mesh is closed first.
+   * @throws Error with a system code such as `ENOSPC` if the journal cannot be written.
    */
   flush(): Promise<void> {
-    if (this.#core.isOver) return Promise.reject(closedError("flush", "another node had all"));
-    return this.#flushes.begin((done) => this.#core.flush(done));
-  }
-
-  /** Resolves when another node has all that this one holds, or `dir` has it; or after `maxMs`. */
-  async handOver(maxMs: number): Promise<void> {
-    if (this.#journal === undefined) await handOver(this.#core, maxMs);
+    if (this.#core.isStopped) return Promise.reject(new MeshClosedError("flush"));
+    return this.#flushes.add((done) => this.#core.flush(done));
   }
 
   /**
-   * Sends what `write` returns with each probe and its answer, so that others hear a `note` within seconds: at most
-   * 300 bytes, to fit into the same datagram.
+   * Waits until a peer has this node's entire state, including writes from other nodes. Resolves
+   * immediately if `dir` is set or there are no live peers.
+   *
+   * @param timeoutMs Maximum wait in milliseconds. The promise also resolves on timeout.
    */
-  attach(write: () => Uint8Array): void {
-    this.#attachment = write;
+  async drain(timeoutMs: number): Promise<void> {
+    if (this.#journal === undefined) await drain(this.#core, timeoutMs);
   }
 
   /**
-   * Loses all messages to and from these members until it is called again: to try out what happens then. `everybody`:
-   * also those who come later.
+   * Piggybacks application data on every ping and ack. Peers receive it within seconds as a
+   * `probePayload` event.
+   *
+   * @param getPayload Returns at most 300 bytes, so that the probe still fits in one datagram.
    */
-  cutOff(ids: readonly string[] | "everybody"): void {
-    this.#cutOff = ids === "everybody" ? ids : new Set(ids);
+  setProbePayload(getPayload: () => Uint8Array): void {
+    this.#getProbePayload = getPayload;
   }
 
-  /** Leaves the mesh. */
+  /**
+   * Simulates a network partition by dropping all messages to and from the given members. Each call
+   * replaces the previous one; pass `[]` to heal.
+   *
+   * @param ids Node IDs, or `"all"` for all current and future members.
+   */
+  partition(ids: readonly string[] | "all"): void {
+    this.#partitionedFrom = ids === "all" ? ids : new Set(ids);
+  }
+
+  /** Leaves the mesh and closes the transport and journal. Safe to call more than once. */
   close(): Promise<void> {
     return (this.#closing ??= this.#close());
   }
 
   async #close(): Promise<void> {
     this.#core.close();
-    this.#timers.end();
-    this.#joined.reject(closedError("join", "another node answered"));
+    this.#timers.cancelAll();
+    this.#joined.reject(new MeshClosedError("join"));
     for (const queue of this.#queues) void queue.return();
     await this.#transport.close();
     await this.#journal?.close();
-    this.#flushes.end(closedError("flush", "another node had all"));
+    this.#flushes.rejectAll(new MeshClosedError("flush"));
   }
 
+  /** Calls {@linkcode close} at the end of an `await using` block. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
 
-  #isCutOff(id: string): boolean {
-    return this.#cutOff === "everybody" || this.#cutOff.has(id);
+  #isPartitionedFrom(id: string): boolean {
+    return this.#partitionedFrom === "all" || this.#partitionedFrom.has(id);
   }
 
-  /** Each collection is there once, because it listens to the store. */
-  #once<C>(name: string, open: () => C): C {
+  /** Caches collections by name, because each instance subscribes to the store. */
+  #cached<C>(name: string, open: () => C): C {
     const known = this.#collections.get(name) as C | undefined;
     const collection = known ?? open();
     this.#collections.set(name, collection);
@@ -324,38 +423,39 @@ export class Mesh implements AsyncDisposable {
     const transport = this.#transport;
     await transport.start({
       message: (bytes) => {
-        const hearsAll = this.#cutOff !== "everybody" && this.#cutOff.size === 0;
-        if (hearsAll || !this.#isCutOff(senderOf(bytes) ?? "")) this.#core.receive(bytes);
+        const acceptsAll = this.#partitionedFrom !== "all" && this.#partitionedFrom.size === 0;
+        if (acceptsAll || !this.#isPartitionedFrom(senderOf(bytes) ?? ""))
+          this.#core.receive(bytes);
       },
       malformed: () => {},
       lost: () => {},
     });
-    if (transport.greet === undefined) this.#core.membership.join(peers);
+    if (transport.connect === undefined) this.#core.membership.join(peers);
     else {
       const isAlone = (): boolean => this.#core.membership.size === 1;
-      greetRegularly(transport, peers, isAlone, this.#timers.after);
+      connectPeriodically(transport, peers, isAlone, this.#timers.after);
     }
   }
 
-  async #keep(done: () => void, rewrite: () => Promise<void>): Promise<void> {
+  async #persist(done: () => void, rewrite: () => Promise<void>): Promise<void> {
     try {
-      // After a failure, such as a full disk, all is written again.
+      // After a failure such as a full disk, recover by rewriting the entire journal.
       await this.#journal!.flush().catch(rewrite);
       done();
     } catch (error) {
-      this.#flushes.end(error as Error);
+      this.#flushes.rejectAll(error as Error);
     }
   }
 
-  #begin(generation: number, outlived?: MeshCore): MeshCore {
+  #createCore(generation: number, previous?: MeshCore): MeshCore {
     const { address } = this.#transport;
     const journal =
-      this.#outlived === 0 ? this.#journal : this.#journal && withoutRecords(this.#journal);
-    const options = {
+      this.#supersededCount === 0 ? this.#journal : this.#journal && withoutRecords(this.#journal);
+    const options: MeshCoreOptions = {
       ...this.#options,
       peers: [],
       generation,
-      outlived,
+      previous,
       ...(address !== undefined && { address }),
       ...(journal !== undefined && { journal }),
     };
@@ -363,44 +463,42 @@ export class Mesh implements AsyncDisposable {
   }
 
   /**
-   * Others know a later life of this node. After a clock was put back one more will do. Otherwise another node has
-   * the same name: the one that came later has to go. If somebody answers there, the two find out which that is.
+   * Starts a new generation after learning of a newer generation with this node's ID. If the clock
+   * was set back, one restart is enough. Otherwise another node has the same ID, and connecting to
+   * its address lets the two determine which one started later and must leave.
    */
-  #beginAgain(generation: number, address = ""): void {
+  #startNewGeneration(generation: number, address = ""): void {
     if (address !== this.#transport.address)
-      tryAdvertisedAddress(address, (at) => this.#transport.greet?.(at));
-    this.#outlived += 1;
+      tryAdvertisedAddress(address, (at) => this.#transport.connect?.(at));
+    this.#supersededCount += 1;
     const nowMs = REAL_TIME.nowMs();
-    this.#isNewcomer ??= nowMs - (this.#metMs ?? nowMs) < NEWCOMER_MS;
-    if (this.#isNewcomer && this.#outlived > OUTLIVED_MAX) return this.#leaveToNamesake();
+    this.#isNewcomer ??= nowMs - (this.#firstContactMs ?? nowMs) < NEWCOMER_MS;
+    if (this.#isNewcomer && this.#supersededCount > SUPERSEDED_MAX)
+      return this.#leaveOnNameConflict();
     const peers = this.#core.membership.members.map(({ id }) => id);
     this.#core.stop();
-    this.#core = this.#begin(newGeneration(Date.now(), Math.random, generation), this.#core);
+    this.#core = this.#createCore(newGeneration(Date.now(), Math.random, generation), this.#core);
     this.#store.attach(this.#core);
     this.#core.membership.join(peers);
   }
 
-  /** Another node has the name of this one: the one that was started later has to go. */
-  #metNamesake(generation = ""): void {
+  /** Resolves a conflict with a node that has the same ID: the node that started later leaves. */
+  #onNameConflict(generation = ""): void {
     const { generation: own = "" } = this.#transport;
-    if (nodeOf(generation) === this.id && generation < own) this.#leaveToNamesake();
+    if (nodeOf(generation) === this.id && generation < own) this.#leaveOnNameConflict();
   }
 
-  #leaveToNamesake(): void {
-    if (this.#core.isOver) return;
+  #leaveOnNameConflict(): void {
+    if (this.#core.isStopped) return;
     void this.close();
-    const reason = new Error(`cannot join the mesh because another node is named ${this.id}`);
-    if (!this.#listeners.tell("ended", reason)) process.emitWarning(reason);
+    const reason = new NameConflictError(this.id);
+    if (!this.#listeners.emit("nameConflict", reason)) process.emitWarning(reason);
   }
 
   #memberChanged(kind: MemberEventKind, { id, address }: Member): void {
-    this.#metMs ??= REAL_TIME.nowMs();
-    tryAdvertisedAddress(address, (at) => this.#transport.learn?.(id as RobotId, at));
+    this.#firstContactMs ??= REAL_TIME.nowMs();
+    tryAdvertisedAddress(address, (at) => this.#transport.setAddress?.(id as RobotId, at));
     this.#store.memberChanged(id);
-    this.#listeners.tell("peer", { kind, id });
+    this.#listeners.emit("peer", { kind, id });
   }
-}
-
-function closedError(what: string, before: string): Error {
-  return new Error(`cannot ${what} because the mesh was closed before ${before}`);
 }

@@ -1,85 +1,90 @@
 /**
- * The time of a mesh: that of the node which began it. Whoever joins takes it over and counts on by its own
- * monotonic clock, so the clocks of machines need not agree.
+ * Mesh time, which starts from the wall clock of the first node. Joining nodes adopt it and advance
+ * it with their own monotonic clocks, so wall clocks need not be synchronized.
  *
  * @module
  */
 
-/** What a node says of its time. */
+/** Clock information that a node reports to its peers. */
 export interface MeshTime {
-  /** Milliseconds since the Unix epoch, as the mesh counts them. */
+  /** Mesh time in milliseconds since the Unix epoch. */
   readonly nowMs: number;
-  /** How long this time has been counted: of two meshes that meet the older one's stands. */
+  /** Time since this mesh clock started. When two meshes merge, the older clock wins. */
   readonly ageMs: number;
-  /** How far the wall clock of the node is ahead of it; negative: behind. */
+  /** Offset of the node's wall clock from mesh time; positive if it is ahead. */
   readonly skewMs: number;
 }
 
-/** Nodes that begin together do not quarrel over the time that a message takes. */
+/** Tolerance for network delay when comparing clock ages. */
 const AGE_SLACK_MS = 1000;
 
 export class MeshClock {
   readonly #self: string;
-  /** How far the wall clock of each other member is ahead, as it said last. */
+  /** Clock skew last reported by each peer. */
   readonly #skewsMs = new Map<string, number>();
   readonly #localMs: () => number;
   readonly #wallMs: () => number;
-  #aheadMs: number;
-  #beganMs: number;
+  #offsetMs: number;
+  #startedAtMs: number;
 
   /**
-   * @param localMs Never goes back.
-   * @param wallMs The clock of the machine, since the Unix epoch.
+   * @param localMs Monotonic clock.
+   * @param wallMs Wall clock, in milliseconds since the Unix epoch.
    */
   constructor(self: string, localMs: () => number, wallMs: () => number) {
     this.#self = self;
     this.#localMs = localMs;
     this.#wallMs = wallMs;
-    this.#beganMs = localMs();
-    this.#aheadMs = wallMs() - this.#beganMs;
+    this.#startedAtMs = localMs();
+    this.#offsetMs = wallMs() - this.#startedAtMs;
   }
 
   nowMs(): number {
-    return this.#localMs() + this.#aheadMs;
+    return this.#localMs() + this.#offsetMs;
   }
 
   get time(): MeshTime {
     const nowMs = this.nowMs();
     return {
       nowMs,
-      ageMs: this.#localMs() - this.#beganMs,
+      ageMs: this.#localMs() - this.#startedAtMs,
       skewMs: this.#wallMs() - nowMs,
     };
   }
 
-  /** How far the wall clock of a member is ahead of the mesh; `undefined` before it was heard. */
+  /**
+   * Returns a member's wall clock offset from mesh time, or `undefined` if it has not reported one.
+   */
   skewMsOf(id: string): number | undefined {
     return id === this.#self ? this.time.skewMs : this.#skewsMs.get(id);
   }
 
-  /** Takes over the time of an older mesh. */
-  hear(id: string, { nowMs, ageMs, skewMs }: MeshTime): void {
+  /** Records a peer's skew and adopts its mesh time if its clock is older. */
+  observe(id: string, { nowMs, ageMs, skewMs }: MeshTime): void {
     this.#skewsMs.set(id, skewMs);
     const localMs = this.#localMs();
-    if (ageMs <= localMs - this.#beganMs + AGE_SLACK_MS) return;
-    this.#aheadMs = nowMs - localMs;
-    this.#beganMs = localMs - ageMs;
+    if (ageMs <= localMs - this.#startedAtMs + AGE_SLACK_MS) return;
+    this.#offsetMs = nowMs - localMs;
+    this.#startedAtMs = localMs - ageMs;
   }
 }
 
-/** Clocks that differ by less count as right. */
-const WRONG_CLOCK_MS = 1000;
+/** Clocks that differ by less than this are considered synchronized. */
+const SKEW_THRESHOLD_MS = 1000;
 
 /**
- * Whose wall clocks differ from those of most members; where no time has a majority, from the time of the mesh.
+ * Returns the members whose wall clocks disagree with the majority, or with mesh time if there is
+ * no majority.
  *
- * @param skewsMs How far the wall clock of each member is ahead of the mesh.
+ * @param skewsMs Each member's wall clock offset from mesh time.
  */
-export function wrongClocks(skewsMs: ReadonlyMap<string, number>): string[] {
+export function findSkewedNodes(skewsMs: ReadonlyMap<string, number>): string[] {
   const sorted = [...skewsMs.values()].sort((a, b) => a - b);
-  const middleMs = sorted[sorted.length >> 1] ?? 0;
-  const agree = sorted.filter((skewMs) => Math.abs(skewMs - middleMs) < WRONG_CLOCK_MS);
-  const rightMs = 2 * agree.length > sorted.length ? middleMs : 0;
-  const wrong = [...skewsMs].filter(([, skewMs]) => Math.abs(skewMs - rightMs) >= WRONG_CLOCK_MS);
-  return wrong.map(([id]) => id);
+  const medianMs = sorted[sorted.length >> 1] ?? 0;
+  const agree = sorted.filter((skewMs) => Math.abs(skewMs - medianMs) < SKEW_THRESHOLD_MS);
+  const referenceMs = 2 * agree.length > sorted.length ? medianMs : 0;
+  const skewed = [...skewsMs].filter(
+    ([, skewMs]) => Math.abs(skewMs - referenceMs) >= SKEW_THRESHOLD_MS,
+  );
+  return skewed.map(([id]) => id);
 }

@@ -1,80 +1,87 @@
 /**
- * A node of a mesh without its I/O: membership, and a replicated map that all collections share. Messages,
- * time, chance and timers are given, so the same code runs over UDP, in the simulated world and in a
- * browser.
+ * The I/O-free core of a mesh node: membership and the replicated map behind all collections. The
+ * network, clock, randomness and timers are injected, so the same code runs over UDP, in the
+ * simulator and in a browser.
  *
- * What is written is pushed to a few members at once, which pass it on. Losses are repaired by exchanges
- * with members chosen at random: often while anything changes, seldom when all is equal. Probes carry a
- * digest of the state, so a difference is noticed without them.
+ * Writes are pushed to a few members, which forward them. Anti-entropy with random members repairs
+ * losses, frequently while the state is changing and rarely when idle. Probes carry a state digest,
+ * so divergence is also detected between rounds.
  *
  * @module
  */
 import { KvMap } from "../crdt/kv_map.ts";
-import { generationName, nodeOf } from "../crdt/lives.ts";
+import { generationName, nodeOf } from "../crdt/generations.ts";
 import { emptyDraft } from "../engine/message.ts";
 import { type RobotId, robotId } from "../engine/ids.ts";
 import { randomBelow } from "../engine/random.ts";
 import { type Effects, Robot } from "../engine/robot.ts";
-import type { Environment } from "../engine/surroundings.ts";
+import type { Environment } from "../engine/environment.ts";
 import type { Journal } from "../storage/journal.ts";
 import { GossipReplica } from "../gossip/gossip_replica.ts";
 import { equalDigests } from "../reconcile/state_digest.ts";
-import { GenerationCollector, type Inherited } from "./earlier_lives.ts";
-import { wireGenerationOf } from "../engine/life_number.ts";
-import { isLiving, type Member } from "./member.ts";
+import { GenerationCollector, type InheritCallback } from "./generation_collector.ts";
+import { wireGenerationOf } from "../engine/generation.ts";
+import { isLive, type Member } from "./member.ts";
 import { decodeGossip, encodeGossip, GOSSIP, MEMBERSHIP, OBSERVE, REPORT } from "./message.ts";
 import { type MemberEventKind, Membership, type MembershipOptions } from "./membership.ts";
-import { MeshClock, wrongClocks } from "./mesh_clock.ts";
+import { MeshClock, findSkewedNodes } from "./mesh_clock.ts";
 import { Observers } from "./observers.ts";
 import { Partners } from "./partners.ts";
-import { type Attachments, decodeNote, encodeNote } from "./probe_note.ts";
-import { JoinGoal, lastSeenOf } from "./seen_by_others.ts";
+import { type Attachments, decodeProbePayload, encodeProbePayload } from "./probe_payload.ts";
+import { JoinGoal, lastSeenOf } from "./sync_progress.ts";
 
 export interface MeshCoreOptions extends MembershipOptions {
   readonly id: string;
-  /** Higher than those of its earlier lives: {@linkcode newGeneration}. */
+  /** Must exceed all previous generations of this node; see {@linkcode newGeneration}. */
   readonly generation: number;
-  /** A life that was outlived, and has stopped: this one goes on in its place. */
-  readonly outlived?: MeshCore | undefined;
-  /** Keeps the state for the next life, which begins with it. Absent: nothing outlives this node. */
+  /** A stopped, superseded core whose state this core takes over. */
+  readonly previous?: MeshCore | undefined;
+  /** Persists the state across restarts. If omitted, the state is kept only in memory. */
   readonly journal?: Journal;
   readonly address?: string;
-  /** Members to join through, by name. */
+  /** IDs of the seed peers. */
   readonly peers?: readonly string[];
-  /** Members that are sent a write at once; they pass it on. @default 4 */
+  /** Number of members each write is pushed to. They forward it to others. @default 4 */
   readonly fanout?: number;
-  /** How long writes wait for others to go with. @default 5 */
+  /** Time to batch writes before pushing them, in milliseconds. @default 5 */
   readonly pushMs?: number;
-  /** Between two exchanges while anything changes. @default 500 */
+  /** Anti-entropy interval while the state is changing, in milliseconds. @default 500 */
   readonly syncIntervalMs?: number;
 }
 
 export interface MeshEnvironment extends Environment, Attachments {
-  /** The clock of the machine, milliseconds since the Unix epoch. */
+  /** Returns the wall clock time in milliseconds since the Unix epoch. */
   readonly wallMs: () => number;
-  /** @param once Whether a loss must show: it must not be sent again. */
-  readonly send: (to: string, message: Uint8Array, once: boolean) => void;
-  readonly changed?: (kind: MemberEventKind, member: Member) => void;
-  /** Calls `done` when the journal has all that was appended. If it has failed `rewrite` may mend it. */
-  readonly durable: (done: () => void, rewrite: () => Promise<void>) => void;
-  /** Entries have come, gone or changed. */
-  readonly keysChanged?: (keys: readonly string[]) => void;
-  /** This node holds what another one held. */
-  readonly agreed?: () => void;
   /**
-   * Others know a later life of this node, because the clock was put back or because another node has the same
-   * name, maybe at `address`. This core must be stopped, and may go on in one with a higher life.
+   * @param unreliable Disables retransmission, so that the failure detector observes packet loss.
    */
-  readonly outlived: (generation: number, address?: string) => void;
-  readonly inherited?: Inherited;
+  readonly send: (to: string, message: Uint8Array, unreliable: boolean) => void;
+  readonly changed?: (kind: MemberEventKind, member: Member) => void;
+  /**
+   * Calls `done` once all appended records are durable. May call `rewrite` to repair a failed
+   * journal.
+   */
+  readonly persist: (done: () => void, rewrite: () => Promise<void>) => void;
+  /** Called when entries are added, updated or removed. */
+  readonly keysChanged?: (keys: readonly string[]) => void;
+  /** Called when this node has caught up with a peer. */
+  readonly synced?: () => void;
+  /**
+   * Called when a newer generation of this node is known, because the clock was set back or another
+   * node, possibly at `address`, has the same ID. The owner must stop this core and may replace it
+   * with one that has a higher generation.
+   */
+  readonly superseded: (generation: number, address?: string) => void;
+  readonly inherited?: InheritCallback;
 }
 
-/** Exchanges go on so often for this long after the last change. */
+/** Time after the last change at which anti-entropy drops to the idle interval. */
 const SETTLE_MS = 5000;
 
-/** Between two exchanges when all is equal: they also say which deletions everybody has seen. */
+/** Anti-entropy interval when idle. Idle rounds are still needed for tombstone collection. */
 const IDLE_SYNC_MS = 10_000;
 
+/** The protocol state of one generation of a mesh node. */
 export class MeshCore {
   readonly state: KvMap;
   readonly membership: Membership;
@@ -86,33 +93,41 @@ export class MeshCore {
   readonly #robot: Robot<undefined, Uint8Array>;
   readonly #effects: Effects<undefined, Uint8Array>;
   readonly #partners: Partners;
-  readonly #earlier: GenerationCollector;
+  readonly #collector: GenerationCollector;
   #changedMs: number;
   #changedKeys: string[] = [];
   #flushes: { readonly number: number; readonly done: () => void }[] = [];
-  readonly #isKept: boolean;
+  readonly #isPersistent: boolean;
   #isPushing = false;
   readonly #goal = new JoinGoal();
-  #isOver = false;
+  #isStopped = false;
 
   constructor(options: MeshCoreOptions, environment: MeshEnvironment) {
-    const { id, generation, address = "", peers = [], outlived, journal, ...others } = options;
+    const {
+      id,
+      generation,
+      address = "",
+      peers = [],
+      previous,
+      journal,
+      ...membershipOptions
+    } = options;
     const { fanout = 4, pushMs = 5, syncIntervalMs = 500 } = options;
     this.#environment = environment;
     this.#options = { fanout, pushMs, syncIntervalMs };
-    this.#isKept = journal !== undefined;
+    this.#isPersistent = journal !== undefined;
     this.#clock = new MeshClock(id, environment.nowMs, environment.wallMs);
     this.#changedMs = environment.nowMs();
     this.state = new KvMap(generationName({ id, generation }));
-    for (const key of outlived?.state.keys() ?? []) {
-      this.state.join(outlived!.state.entry(key)!, Infinity);
+    for (const key of previous?.state.keys() ?? []) {
+      this.state.join(previous!.state.entry(key)!, Infinity);
     }
     this.#partners = new Partners(id, () => this.membership.members);
     this.#replica = new GossipReplica(this.state, {
       forwards: () => this.membership.size > fanout + 1,
-      onNews: () => this.#pushSoon(),
+      onPending: () => this.#pushSoon(),
       onChange: (key) => {
-        // One that changes goes and comes.
+        // An update fires a removal and an insertion; record the key once.
         if (key !== this.#changedKeys.at(-1)) this.#changedKeys.push(key);
       },
       ...(journal === undefined ? {} : { journal }),
@@ -141,66 +156,69 @@ export class MeshCore {
       { id, generation, address },
       environment,
       {
-        send: (to, message, once) => this.#send(to, MEMBERSHIP, message, once),
+        send: (to, message, unreliable) => this.#send(to, MEMBERSHIP, message, unreliable),
         changed: (kind, member) => this.#memberChanged(kind, member),
-        heard: (member, note) => this.#heard(member, note),
+        onProbePayload: (member, payload) => this.#onProbePayload(member, payload),
         nowMs: () => this.nowMs(),
-        note: () =>
-          encodeNote({
+        probePayload: () =>
+          encodeProbePayload({
             time: this.#clock.time,
             digest: this.#replica.digest,
             roster: this.membership.roster,
             attachment: environment.attachment?.(),
           }),
-        outlived: ({ generation: later, address: place }) => environment.outlived(later, place),
+        superseded: ({ generation: newer, address: newerAddress }) =>
+          environment.superseded(newer, newerAddress),
       },
-      // Without the outlived core, which would be kept with all that it holds.
-      others,
+      // Pass only the remaining options, to avoid retaining the previous core and its state.
+      membershipOptions,
     );
     this.observers = new Observers({
       self: this.#robot,
       nowMs: () => this.nowMs(),
-      after: (delayMs, action) => this.#later(delayMs, action),
+      after: (delayMs, action) => this.#schedule(delayMs, action),
       members: () => this.membership.members,
       digest: () => this.#replica.digest,
-      met: (observer) => this.membership.dismiss(observer),
+      onSubscribe: (observer) => this.membership.removeSeed(observer),
       send: (to, report) => this.#send(to, REPORT, report, false),
     });
-    this.#earlier = new GenerationCollector(this.state, this.membership, (isKnown) =>
-      environment.inherited?.(isKnown),
+    this.#collector = new GenerationCollector(this.state, this.membership, (isReplicated) =>
+      environment.inherited?.(isReplicated),
     );
     this.membership.join(peers);
-    if (outlived !== undefined) {
-      // Others may take its name for forgotten.
-      this.state.takeOver(outlived.state.node);
-      for (const { done } of outlived.#flushes) this.flush(done);
+    if (previous !== undefined) {
+      // Reissue the previous generation's writes: peers may treat that generation as collected.
+      this.state.takeOver(previous.state.node);
+      for (const { done } of previous.#flushes) this.flush(done);
     }
-    // What the journal holds says it before anybody can hear of this life.
-    this.#later(0, () => void this.#isOutlived());
-    this.#later(randomBelow(environment.random, syncIntervalMs), () => this.#sync());
+    // Check the journaled state for a newer generation before exchanging data with peers.
+    this.#schedule(0, () => void this.#checkSuperseded());
+    this.#schedule(randomBelow(environment.random, syncIntervalMs), () => this.#sync());
   }
 
-  /** The time of the mesh, milliseconds since the Unix epoch. */
+  /** Returns mesh time in milliseconds since the Unix epoch. */
   nowMs(): number {
     return this.#clock.nowMs();
   }
 
-  /** How far the wall clock of a member is ahead of the mesh, milliseconds; negative: behind. */
+  /**
+   * Returns a member's wall clock offset from mesh time in milliseconds; positive if it is ahead.
+   */
   skewMsOf(id: string): number {
     return this.#clock.skewMsOf(id) ?? 0;
   }
 
-  /** Living members whose wall clocks are wrong; this one may be among them. */
-  get wrongClocks(): string[] {
-    const skews = this.membership.members.filter(isLiving).flatMap(({ id }) => {
+  /** IDs of live members with skewed wall clocks, possibly including this node. */
+  get skewedNodes(): string[] {
+    const skews = this.membership.members.filter(isLive).flatMap(({ id }) => {
       const skewMs = this.#clock.skewMsOf(id);
       return skewMs === undefined ? [] : [[id, skewMs] as const];
     });
-    return wrongClocks(new Map(skews));
+    return findSkewedNodes(new Map(skews));
   }
 
   receive(bytes: Uint8Array): void {
-    if (this.#isOver) return;
+    if (this.#isStopped) return;
     const [kind] = bytes;
     const body = bytes.subarray(1);
     if (kind === MEMBERSHIP) this.membership.receive(body);
@@ -212,40 +230,40 @@ export class MeshCore {
     const [targetGeneration, message] = decodeGossip(body) ?? [];
     if (message === undefined || targetGeneration !== this.#robot.generation) return;
     const { from } = message;
-    // What comes from a life that has ended comes too late: its writes may be forgotten.
+    // Ignore messages from a previous generation, whose writes may already have been collected.
     const { generation = NaN } = this.membership.memberOf(from) ?? {};
     if (wireGenerationOf(generation) !== message.generation) return;
-    this.#partners.hear(from);
+    this.#partners.markVerified(from);
     this.observers.received(message);
     this.#gossiper.receive(message, this.nowMs(), this.#effects);
-    this.tellChanges(message.from);
-    if (this.#flushes.length > 0) this.#noteFlushed();
+    this.emitChanges(message.from);
+    if (this.#flushes.length > 0) this.#resolveFlushes();
     if (this.#goal.reach(this.state, generationName({ id: from, generation })))
-      this.#environment.agreed?.();
+      this.#environment.synced?.();
   }
 
   /**
-   * Calls `done` once all that was written here until now outlives this node: it is on the disk, or without one
-   * a member has it. Never, as long as there is neither.
+   * Calls `done` once all previous local writes are on disk or, without a journal, replicated to a
+   * peer. Waits indefinitely if there is neither a journal nor a peer.
    */
   flush(done: () => void): void {
-    if (this.#isKept) {
+    if (this.#isPersistent) {
       this.#push();
-      this.#environment.durable(done, () => this.#replica.rewriteJournal());
+      this.#environment.persist(done, () => this.#replica.rewriteJournal());
       return;
     }
     this.#flushes.push({ number: this.state.versions.lastOf(this.state.node), done });
     this.#push();
-    // The answer says what the member has seen.
+    // The peer's response reports which writes it has seen.
     this.#exchange();
   }
 
   /**
-   * Reports what has changed since the last call. Whoever writes to the state calls it afterwards.
+   * Emits the changes made since the last call. Must be called after every write to the state.
    *
-   * @param from The member that it was learned from.
+   * @param from The peer that sent the changes, if they are remote.
    */
-  tellChanges(from?: RobotId): void {
+  emitChanges(from?: RobotId): void {
     if (this.#changedKeys.length === 0) return;
     const keys =
       this.#changedKeys.length === 1 ? this.#changedKeys : [...new Set(this.#changedKeys)];
@@ -254,39 +272,39 @@ export class MeshCore {
     this.#environment.keysChanged?.(keys);
   }
 
-  /** Whether the member of this life is there now, for all that is known. */
-  generations(name: string): boolean {
+  /** Returns whether `name` is the current generation of a live member. */
+  isAlive(name: string): boolean {
     if (name === this.state.node) return true;
     const member = this.membership.memberOf(nodeOf(name));
-    return member !== undefined && isLiving(member) && generationName(member) === name;
+    return member !== undefined && isLive(member) && generationName(member) === name;
   }
 
-  /** Nothing is sent or taken in any more. */
-  get isOver(): boolean {
-    return this.#isOver;
+  /** Whether the core has stopped sending and receiving messages. */
+  get isStopped(): boolean {
+    return this.#isStopped;
   }
 
-  /** Stops without a word. */
+  /** Stops without notifying peers. */
   stop(): void {
     this.membership.stop();
-    this.#isOver = true;
+    this.#isStopped = true;
   }
 
-  /** Says goodbye; nothing is sent or taken in afterwards. */
+  /** Pushes pending writes, announces the leave to peers and stops. */
   close(): void {
     this.#push();
-    this.membership.leave(this.#isKept ? "away" : "left");
-    this.#isOver = true;
+    this.membership.leave(this.#isPersistent ? "away" : "left");
+    this.#isStopped = true;
   }
 
   #memberChanged(kind: MemberEventKind, member: Member): void {
-    this.#partners.changed();
+    this.#partners.invalidate();
     this.#changed();
     this.observers.memberChanged(kind, member);
-    // Whoever came later has everything to learn.
+    // The newer node starts the initial sync, since it is the one missing data.
     const isFirst = kind === "joined" && this.membership.size === 2;
     if (isFirst && member.generation < this.membership.self.generation)
-      this.#later(0, () => this.#exchange());
+      this.#schedule(0, () => this.#exchange());
     this.#environment.changed?.(kind, member);
   }
 
@@ -303,7 +321,7 @@ export class MeshCore {
     this.#changed();
     if (this.#isPushing) return;
     this.#isPushing = true;
-    this.#later(this.#options.pushMs, () => this.#push());
+    this.#schedule(this.#options.pushMs, () => this.#push());
   }
 
   #push(): void {
@@ -311,53 +329,53 @@ export class MeshCore {
     if (this.#replica.pushNext(this.membership.size === 1)) this.#tick();
   }
 
-  #noteFlushed(): void {
+  #resolveFlushes(): void {
     const seen = lastSeenOf(this.state);
     const done = this.#flushes.filter(({ number }) => number <= seen);
     this.#flushes = this.#flushes.filter(({ number }) => number > seen);
     for (const flush of done) flush.done();
   }
 
-  /** Compares the state with one member's. */
+  /** Starts an anti-entropy round with a random peer. */
   #exchange(): void {
     const peers = this.membership.size - 1;
-    this.#replica.converseNext(
+    this.#replica.syncNext(
       randomBelow(this.#environment.random, Math.min(this.#options.fanout, peers)),
     );
     this.#tick();
   }
 
   #sync(): void {
-    if (this.#isOutlived()) return;
+    if (this.#checkSuperseded()) return;
     this.#exchange();
-    if (this.#earlier.forget()) this.#changed();
+    if (this.#collector.collect()) this.#changed();
     this.#collect();
-    this.#earlier.inherit();
+    this.#collector.inherit();
     const isSettled = this.#environment.nowMs() - this.#changedMs > SETTLE_MS;
     const periodMs = isSettled ? IDLE_SYNC_MS : this.#options.syncIntervalMs;
-    this.#syncAgain(periodMs * (0.5 + this.#environment.random()));
+    this.#scheduleSync(periodMs * (0.5 + this.#environment.random()));
   }
 
-  /** Whether a later life is known: then this one ends. */
-  #isOutlived(): boolean {
-    const { later } = this.#earlier;
-    if (later !== undefined) this.#environment.outlived(later);
-    return later !== undefined;
+  /** Checks for a newer generation of this node and notifies the owner if there is one. */
+  #checkSuperseded(): boolean {
+    const { newerGeneration: newer } = this.#collector;
+    if (newer !== undefined) this.#environment.superseded(newer);
+    return newer !== undefined;
   }
 
-  #syncAgain(delayMs: number): void {
-    const beganMs = this.#environment.nowMs();
-    this.#later(Math.min(delayMs, this.#options.syncIntervalMs), () => {
-      const restMs = delayMs - (this.#environment.nowMs() - beganMs);
-      // A change ends a long pause.
-      if (restMs < 1 || this.#changedMs > beganMs) this.#sync();
-      else this.#syncAgain(restMs);
+  #scheduleSync(delayMs: number): void {
+    const startedAtMs = this.#environment.nowMs();
+    this.#schedule(Math.min(delayMs, this.#options.syncIntervalMs), () => {
+      const remainingMs = delayMs - (this.#environment.nowMs() - startedAtMs);
+      // A state change cuts the idle interval short.
+      if (remainingMs < 1 || this.#changedMs > startedAtMs) this.#sync();
+      else this.#scheduleSync(remainingMs);
     });
   }
 
-  /** Removes what is left of deletions that every member has seen, and of lives that have ended. */
+  /** Garbage-collects tombstones and old generations that every member has seen. */
   #collect(): void {
-    if (this.state.isCollected && !this.#earlier.isWaiting) return;
+    if (this.state.isCollected && !this.#collector.isWaiting) return;
     const seenBy = new Map(
       this.membership.members
         .filter(({ status }) => status !== "left")
@@ -374,30 +392,30 @@ export class MeshCore {
     this.#gossiper.tick(this.nowMs(), this.#environment.random, this.#effects);
   }
 
-  #heard(member: Member, bytes: Uint8Array): void {
-    const note = decodeNote(bytes);
-    if (note === undefined) return;
-    this.#partners.hear(member.id);
-    this.#clock.hear(member.id, note.time);
-    if (note.attachment) this.#environment.attached?.(member.id, note.attachment);
-    const isEqual = equalDigests(note.digest, this.#replica.digest);
-    if (isEqual) this.#environment.agreed?.();
+  #onProbePayload(member: Member, bytes: Uint8Array): void {
+    const payload = decodeProbePayload(bytes);
+    if (payload === undefined) return;
+    this.#partners.markVerified(member.id);
+    this.#clock.observe(member.id, payload.time);
+    if (payload.attachment) this.#environment.onAttachment?.(member.id, payload.attachment);
+    const isEqual = equalDigests(payload.digest, this.#replica.digest);
+    if (isEqual) this.#environment.synced?.();
     if (!isEqual) this.#changed();
-    else if (note.roster === this.membership.roster) this.#earlier.noteEqual(member);
-    // One of both asks.
-    if (note.roster > this.membership.roster) this.membership.compareWith(member.id);
+    else if (payload.roster === this.membership.roster) this.#collector.markInSync(member);
+    // If the member lists differ, only the side with the lower hash starts a sync.
+    if (payload.roster > this.membership.roster) this.membership.syncWith(member.id);
   }
 
-  #send(to: string, kind: number, body: Uint8Array, once: boolean): void {
+  #send(to: string, kind: number, body: Uint8Array, unreliable: boolean): void {
     const bytes = new Uint8Array(1 + body.length);
     bytes[0] = kind;
     bytes.set(body, 1);
-    this.#environment.send(to, bytes, once);
+    this.#environment.send(to, bytes, unreliable);
   }
 
-  #later(delayMs: number, action: () => void): void {
+  #schedule(delayMs: number, action: () => void): void {
     this.#environment.after(delayMs, () => {
-      if (!this.#isOver) action();
+      if (!this.#isStopped) action();
     });
   }
 }

@@ -1,5 +1,5 @@
 /**
- * Watches a mesh without being a member: it holds no data, and nobody counts on it.
+ * Monitors a mesh without joining it. An observer stores no data and does not affect membership.
  *
  * @module
  */
@@ -10,33 +10,36 @@ import type { HearsayEvent } from "../runtime/events.ts";
 import { compareMembers, type Member } from "./member.ts";
 import { OBSERVE, REPORT } from "./message.ts";
 import {
-  greetRegularly,
+  connectPeriodically,
   type MeshTransport,
   openUdp,
   type UdpOptions,
   tryAdvertisedAddress,
 } from "./mesh_transport.ts";
 import { OBSERVER_LEASE_MS } from "./observers.ts";
-import { OwnTimers } from "./own_timers.ts";
+import { TimerGroup } from "./timer_group.ts";
 import { decodeReport } from "./report.ts";
 
 export type { HearsayEvent } from "../runtime/events.ts";
 
+/** Options for {@linkcode MeshObserver.open}. */
 export interface MeshObserverOptions extends Omit<UdpOptions, "id"> {
-  /** No member may have the same name. @default one by chance */
+  /** Observer ID, which must differ from every member's ID. @default a random ID */
   readonly id?: string;
-  /** A medium instead of UDP, which the observer closes in the end. */
+  /** Transport to use instead of UDP. It is closed when the observer closes. */
   readonly transport?: MeshTransport;
-  /** Some members, as for {@linkcode Mesh.open}. */
+  /** Seed peers, in the same format as for {@linkcode Mesh.open}. */
   readonly peers: readonly string[];
   /**
-   * Hears what each member does: messages, writes, and whom it takes for new, dead or back. Events of one member
-   * come in their order; `atMs` is by the time of the mesh, which all members share.
+   * Called for each member's messages, writes and membership changes. Events from one member are
+   * delivered in order. `atMs` is in mesh time, which all members share.
    */
   readonly event: (event: HearsayEvent) => void;
 }
 
 /**
+ * A passive subscriber to the events of every member of a mesh.
+ *
  * @example
  * ```ts
  * import { Mesh } from "./mesh.ts";
@@ -45,19 +48,20 @@ export interface MeshObserverOptions extends Omit<UdpOptions, "id"> {
  * const observer = await MeshObserver.open({
  *   peers: [mesh.status().address],
  *   event: async ({ kind, robot, keys }) => {
- *     if (kind === "started") mesh.set("greeting", "hello");
+ *     if (kind === "started") mesh.set("message", "hello");
  *     if (kind !== "wrote") return;
- *     console.log(robot, kind, keys); // a wrote [ 'greeting' ]
+ *     console.log(robot, kind, keys); // a wrote [ 'message' ]
  *     await Promise.all([observer.close(), mesh.close()]);
  *   },
  * });
  * ```
  */
 export class MeshObserver implements AsyncDisposable {
+  /** This observer's ID. */
   readonly id: string;
   readonly #transport: MeshTransport;
   readonly #event: (event: HearsayEvent) => void;
-  readonly #timers = new OwnTimers();
+  readonly #timers = new TimerGroup();
   readonly #members = new Map<string, Member>();
 
   private constructor(transport: MeshTransport, event: (event: HearsayEvent) => void) {
@@ -66,65 +70,73 @@ export class MeshObserver implements AsyncDisposable {
     this.#event = event;
   }
 
-  /** @throws As {@linkcode Mesh.open}. */
+  /**
+   * Starts an observer that discovers and subscribes to all members through `options.peers`.
+   *
+   * @throws InvalidValueError if the ID, an address or a key is invalid.
+   * @throws KeyRequiredError if `bind` is not a loopback address and neither `keys` nor `insecure`
+   *   is set.
+   */
   static async open(options: MeshObserverOptions): Promise<MeshObserver> {
     const generation = randomBytes(4).toString("hex");
     const { id = `observer-${generation}`, peers, event } = options;
     const transport = options.transport ?? (await openUdp({ ...options, id }, generation));
     const observer = new MeshObserver(transport, event);
-    transport.onPeer?.((peer) => observer.#ask(peer.id));
+    transport.onPeer?.((peer) => observer.#subscribe(peer.id));
     await transport.start({
       message: (bytes) => observer.#receive(bytes),
       malformed: () => {},
       lost: () => {},
     });
     const { after } = observer.#timers;
-    if (transport.greet !== undefined)
-      greetRegularly(transport, peers, () => observer.members.length === 0, after);
-    observer.#askAll(transport.greet === undefined ? peers : []);
+    if (transport.connect !== undefined)
+      connectPeriodically(transport, peers, () => observer.members.length === 0, after);
+    observer.#subscribeAll(transport.connect === undefined ? peers : []);
     return observer;
   }
 
-  /** All members that anybody has told of. */
+  /** All members discovered so far. */
   get members(): readonly Member[] {
     return [...this.#members.values()];
   }
 
+  /** Stops observing and closes the transport. */
   async close(): Promise<void> {
-    this.#timers.end();
+    this.#timers.cancelAll();
     await this.#transport.close();
   }
 
+  /** Calls {@linkcode close} at the end of an `await using` block. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
 
-  /** Asks again before the members forget it. */
-  #askAll(names: readonly string[]): void {
-    for (const id of new Set([...names, ...this.#members.keys()])) this.#ask(id);
-    this.#timers.after(OBSERVER_LEASE_MS / 3, () => this.#askAll(names));
+  /** Renews all subscriptions periodically, before their leases expire. */
+  #subscribeAll(names: readonly string[]): void {
+    for (const id of new Set([...names, ...this.#members.keys()])) this.#subscribe(id);
+    this.#timers.after(OBSERVER_LEASE_MS / 3, () => this.#subscribeAll(names));
   }
 
-  #ask(id: string): void {
-    const question = new ByteWriter().fixed(OBSERVE, 1).text(this.id).finish();
-    // It was closed meanwhile.
-    this.#transport.send(id as RobotId, question).catch(() => {});
+  #subscribe(id: string): void {
+    const request = new ByteWriter().fixed(OBSERVE, 1).text(this.id).finish();
+    // The transport may have been closed in the meantime.
+    this.#transport.send(id as RobotId, request).catch(() => {});
   }
 
   #receive(bytes: Uint8Array): void {
     const report = bytes[0] === REPORT ? decodeReport(bytes.subarray(1)) : undefined;
     if (report === undefined) return;
-    for (const member of report.members) this.#learn(member);
+    for (const member of report.members) this.#updateMember(member);
     for (const event of report.events) this.#event(event);
   }
 
-  #learn(member: Member): void {
+  #updateMember(member: Member): void {
     const { id, address, generation } = member;
     const known = this.#members.get(id);
     if (known !== undefined && compareMembers(member, known) <= 0) return;
     this.#members.set(id, member);
     if (known?.generation === generation) return;
-    tryAdvertisedAddress(address, (at) => this.#transport.learn?.(id as RobotId, at));
-    this.#ask(id);
+    tryAdvertisedAddress(address, (at) => this.#transport.setAddress?.(id as RobotId, at));
+    this.#subscribe(id);
   }
 }

@@ -1,37 +1,48 @@
 /**
- * How a mesh is opened.
+ * Mesh options and their validation.
  *
  * @module
  */
+import { InvalidValueError } from "../errors.ts";
 import { quote } from "../engine/format.ts";
 import { isRobotId } from "../engine/ids.ts";
 import type { MembershipOptions } from "./membership.ts";
 import type { MeshTransport, UdpOptions } from "./mesh_transport.ts";
 
+/** Options for `Mesh.open()`. */
 export interface MeshOptions extends UdpOptions, MembershipOptions {
-  /** Where the state is kept for the next start. @default in memory */
+  /** Directory in which to persist the state across restarts. @default none (in memory only) */
   readonly dir?: string;
-  /** A medium instead of UDP, which the mesh closes in the end. Options such as `keys` are given to it. */
+  /**
+   * Transport to use instead of UDP. It is closed when the mesh closes. Pass options such as `keys`
+   * to the transport rather than to the mesh.
+   */
   readonly transport?: MeshTransport;
-  /** Some members to join through: `host:port`, or names where a transport of its own knows them. */
+  /** Seed peers as `host:port`, or as node IDs if the transport routes by ID. @default [] */
   readonly peers?: readonly string[];
   /**
-   * Between two comparisons with another member while anything changes, milliseconds: they repair what was lost.
-   * Writes are sent at once.
+   * Anti-entropy interval while the state is changing, in milliseconds. Anti-entropy repairs lost
+   * updates; writes are pushed without waiting for it.
    *
    * @default 500
    */
   readonly syncIntervalMs?: number;
-  /** Members that are sent a write at once; they pass it on. @default 4 */
+  /**
+   * Number of members each write is pushed to, from 1 to 1000. They forward it to others.
+   *
+   * @default 4
+   */
   readonly fanout?: number;
 }
 
-/** They would do nothing to another transport. */
-const OF_UDP = ["bind", "keys", "insecure", "retry", "faults"] as const;
+/** Options that apply only to the built-in UDP transport. */
+const UDP_OPTIONS = ["bind", "keys", "insecure", "retry", "faults"] as const;
 
-type Limits = readonly [least: number, most: number];
+type Limits = readonly [min: number, max: number];
 
-/** Timers of a machine take no more than 24 days, and nobody waits that long for a node. */
+/**
+ * Allowed range for durations. One hour is ample and well below the 24-day limit of Node timers.
+ */
 const TIME_MS: Limits = [1, 3_600_000];
 
 const NUMBERS: Readonly<Record<string, Limits>> = {
@@ -50,36 +61,39 @@ const RETRY_NUMBERS: Readonly<Record<string, Limits>> = {
   retriesMax: [0, 1000],
 };
 
-const NAMES = ["id", "dir", "transport", "peers", ...OF_UDP, ...Object.keys(NUMBERS)];
+const NAMES = ["id", "dir", "transport", "peers", ...UDP_OPTIONS, ...Object.keys(NUMBERS)];
 
-/** `localhost:5001`, `[::1]:5001` */
+/** Matches addresses such as `localhost:5001` and `[::1]:5001`. */
 const ADDRESS = /^[^\s/]+:\d{1,5}$/;
 
-/** @throws RangeError in one line for options that cannot be meant. */
+/** Validates mesh options. @throws InvalidValueError if an option is unknown or invalid. */
 export function checkOptions(options: MeshOptions): void {
   const { id, transport, peers = [], keys = [], retry = {} } = options ?? {};
   if (typeof id !== "string" || !isRobotId(id))
-    refuse(`id must be 1 to 64 letters, digits, "_", "." or "-"`, id);
-  const isPlace = (peer: unknown): boolean =>
+    throwInvalid(`id must be 1 to 64 letters, digits, "_", "." or "-"`, id);
+  const isPeer = (peer: unknown): boolean =>
     typeof peer === "string" && (transport !== undefined || ADDRESS.test(peer));
-  if (!Array.isArray(peers) || !peers.every(isPlace))
-    refuse(`peers must be a list of texts such as "localhost:5001"`, peers);
+  if (!Array.isArray(peers) || !peers.every(isPeer))
+    throwInvalid(`peers must be an array of strings such as "localhost:5001"`, peers);
   if (!Array.isArray(keys) || keys.some((key) => !isKey(key)))
-    refuse("keys must be a list of texts or bytes", typeof keys);
-  if (typeof retry !== "object" || retry === null) refuse("retry must be an object", retry);
+    throwInvalid("keys must be an array of strings or Uint8Arrays", typeof keys);
+  if (typeof retry !== "object" || retry === null) throwInvalid("retry must be an object", retry);
   checkNumbers(options, NUMBERS);
   checkNumbers(retry, RETRY_NUMBERS);
-  const strange = Object.keys(options).find((name) => !NAMES.includes(name));
-  if (strange !== undefined) refuse(`its options are ${NAMES.join(", ")}`, strange);
+  const unknownOption = Object.keys(options).find((name) => !NAMES.includes(name));
+  if (unknownOption !== undefined)
+    throwInvalid(`option name must be one of ${NAMES.join(", ")}`, unknownOption);
   if (transport === undefined) return;
-  const vain = OF_UDP.find((name) => options[name] !== undefined);
-  if (vain !== undefined)
-    throw new RangeError(`cannot open a mesh because ${vain} is an option of its transport`);
-  if (transport.self !== id) refuse(`its transport has another name than ${id}`, transport.self);
+  const udpOption = UDP_OPTIONS.find((name) => options[name] !== undefined);
+  if (udpOption !== undefined)
+    throw new InvalidValueError(
+      `cannot combine ${udpOption} with a custom transport: set it on the transport instead`,
+    );
+  if (transport.self !== id) throwInvalid(`transport.self must match id "${id}"`, transport.self);
 }
 
-function refuse(problem: string, got: unknown): never {
-  throw new RangeError(`cannot open a mesh because ${problem}: got ${quote(got)}`);
+function throwInvalid(requirement: string, value: unknown): never {
+  throw new InvalidValueError(`${requirement}, got ${quote(value)}`);
 }
 
 function isKey(key: unknown): boolean {
@@ -87,10 +101,9 @@ function isKey(key: unknown): boolean {
 }
 
 function checkNumbers(options: object, limits: Readonly<Record<string, Limits>>): void {
-  for (const [name, [least, most]] of Object.entries(limits)) {
-    const value: unknown = (options as Record<string, unknown>)[name] ?? least;
-    const isMeant =
-      Number.isFinite(value) && (value as number) >= least && (value as number) <= most;
-    if (!isMeant) refuse(`${name} must be a number from ${least} to ${most}`, value);
+  for (const [name, [min, max]] of Object.entries(limits)) {
+    const value: unknown = (options as Record<string, unknown>)[name] ?? min;
+    const isValid = Number.isFinite(value) && (value as number) >= min && (value as number) <= max;
+    if (!isValid) throwInvalid(`${name} must be a number from ${min} to ${max}`, value);
   }
 }

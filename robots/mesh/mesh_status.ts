@@ -1,54 +1,75 @@
 /**
- * What a mesh tells the program that has opened it: who is there, and what happens.
+ * Status and event types of the mesh API.
  *
  * @module
  */
 import type { Change } from "./collections.ts";
+import type { NameConflictError } from "./errors.ts";
 import type { MemberStatus } from "./member.ts";
 import type { MemberEventKind } from "./membership.ts";
 
+/** Another member of the mesh, as seen by this node. */
 export interface MeshPeer {
+  /** The peer's node ID. */
   readonly id: string;
+  /** Transport address, or an empty string if the transport routes by node ID. */
   readonly address: string;
+  /** State according to the failure detector. */
   readonly status: MemberStatus;
-  /** How far its wall clock is ahead of the mesh, milliseconds; negative: behind. */
+  /** Offset of the peer's wall clock from mesh time in milliseconds; positive if it is ahead. */
   readonly clockSkewMs: number;
 }
 
+/** The result of `Mesh.status()`. */
 export interface MeshStatus {
+  /** This node's ID. */
   readonly id: string;
+  /** Advertised address, or an empty string if the transport routes by node ID. */
   readonly address: string;
-  /** Keys of the mesh's own map. */
-  readonly keys: number;
-  /** Other members that live, for all that is known. */
+  /** Number of keys in the default map, excluding named collections. */
+  readonly keyCount: number;
+  /** Number of other members that are alive or only suspected. */
   readonly alive: number;
-  /** Who watches without being a member. */
+  /** IDs of the observers subscribed to this node. */
   readonly observers: readonly string[];
-  /** Members whose wall clocks are off by a second or more; this one may be among them. */
-  readonly wrongClocks: readonly string[];
-  /** Members that this node has cut itself off from. */
-  readonly cutOff: readonly string[];
+  /**
+   * IDs of live members, possibly including this node, whose wall clocks differ by a second or more
+   * from the majority. Without a majority, mesh time is the reference.
+   */
+  readonly skewedNodes: readonly string[];
+  /** IDs of the members blocked by `Mesh.partition()`. */
+  readonly partitionedFrom: readonly string[];
 }
 
+/** A membership change. */
 export interface PeerEvent {
+  /** The kind of change. */
   readonly kind: MemberEventKind;
+  /** ID of the affected member. */
   readonly id: string;
 }
 
-export interface Note {
-  /** The member that sent it. */
+/** Application data received with a peer's ping or ack. */
+export interface ProbePayloadEvent {
+  /** ID of the sending member. */
   readonly id: string;
+  /** The payload. */
   readonly bytes: Uint8Array;
 }
 
+/** Event names and payload types for `Mesh.on()`. */
 export interface MeshEvents {
+  /** A key in the default map was set or removed, locally or remotely. */
   readonly change: Change;
   /** A member has joined, left, failed or returned. */
   readonly peer: PeerEvent;
-  /** What another member has attached to its probes: {@linkcode Mesh.attach}. */
-  readonly note: Note;
-  /** A concurrent write lost to the one that stands now. */
+  /** A peer's probe carried a payload; see {@linkcode Mesh.setProbePayload}. */
+  readonly probePayload: ProbePayloadEvent;
+  /** Concurrent writes to a key in the default map were resolved. Carries the winning write. */
   readonly conflict: Change;
-  /** This node had to leave, because another one has its name. Without a listener it is a warning. */
-  readonly ended: Error;
+  /**
+   * This node left the mesh because another node has the same ID. If there is no listener, a
+   * process warning is emitted instead.
+   */
+  readonly nameConflict: NameConflictError;
 }

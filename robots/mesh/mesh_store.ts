@@ -1,14 +1,15 @@
 /**
- * The replicated map of a mesh as its collections use it: values instead of bytes, changes key by key, and
- * ephemeral keys that are there only while their writer lives.
+ * The storage layer between collections and the replicated map. Encodes and decodes values, emits
+ * per-key changes, and hides ephemeral keys whose writer is not alive.
  *
  * @module
  */
-import { nodeOf } from "../crdt/lives.ts";
+import { nodeOf } from "../crdt/generations.ts";
 import { Ranking } from "../engine/ranking.ts";
-import { tellAll } from "./listeners.ts";
+import { MeshClosedError } from "./errors.ts";
+import { emitAll } from "./listeners.ts";
 import type { MeshCore } from "./mesh_core.ts";
-import { type Joining, takeOver } from "./shares.ts";
+import { type Compactor, compactContributions } from "./contributions.ts";
 import {
   checkKey,
   collectionOf,
@@ -17,35 +18,35 @@ import {
   isEphemeral,
   type Json,
   type Value,
-  type Writable,
+  type MeshInput,
 } from "./values.ts";
 
-/** What has happened to a key. */
+/** A change to a stored key. */
 export interface StoredChange {
   readonly key: string;
-  /** `undefined`: it is there no more. */
+  /** The new value, or `undefined` if the key was removed. */
   readonly value: Value | undefined;
-  /** The member that wrote it. */
-  readonly by: string;
-  /** Whether this node did. */
-  readonly isOwn: boolean;
-  /** Whether a concurrent write lost to it. */
+  /** ID of the node that made the change. */
+  readonly origin: string;
+  /** Whether this node made the change. */
+  readonly isLocal: boolean;
+  /** Whether this write won over a concurrent write. */
   readonly isContested: boolean;
 }
 
 export type ChangeListener = (change: StoredChange) => void;
 
 export class MeshStore {
-  /** The keys of each collection that have a value, ascending, by its prefix. */
+  /** Sorted live keys of each collection, indexed by collection prefix. */
   readonly #keys = new Map<string, Ranking<string>>();
-  /** Keys that have got a value or lost theirs, until that is told. */
-  readonly #turned = new Set<string>();
+  /** Keys created or deleted since listeners were last notified. */
+  readonly #createdOrDeleted = new Set<string>();
   readonly #id: string;
   readonly #listeners = new Map<string, Set<ChangeListener>>();
-  /** Keys that are shown only while their writer lives. */
+  /** Keys that are visible only while their writer is alive. */
   readonly #ephemeral = new Set<string>();
-  /** How the shares of lives are merged, by the prefix of their collection. */
-  readonly #sharings = new Map<string, Joining<never>>();
+  /** Compactors for per-generation contributions, indexed by collection prefix. */
+  readonly #compactors = new Map<string, Compactor<never>>();
   #hasInherited = false;
   #core: MeshCore;
 
@@ -55,53 +56,58 @@ export class MeshStore {
     this.attach(core);
   }
 
-  /** The life that writes here: it is a part of keys that belong to it alone. */
+  /** Name of the local generation, used in keys that only this generation writes. */
   get writer(): string {
     return this.#core.state.node;
   }
 
-  /** Goes on with the core of another life, which holds the same. */
+  /** Switches to the core of a new generation, which must have the same state. */
   attach(core: MeshCore): void {
     this.#core = core;
     this.#hasInherited = false;
     this.#keys.clear();
-    for (const key of core.state.liveKeys()) this.#list(key, true);
-    for (const key of core.state.keys()) this.#noteEphemeral(key);
-    core.state.turned = (key, isThere) => {
-      this.#list(key, isThere);
-      this.#turned.add(key);
+    for (const key of core.state.liveKeys()) this.#updateIndex(key, true);
+    for (const key of core.state.keys()) this.#trackEphemeral(key);
+    core.state.onPresenceChange = (key, isPresent) => {
+      this.#updateIndex(key, isPresent);
+      this.#createdOrDeleted.add(key);
     };
   }
 
   get(key: string): Value | undefined {
     const value = this.#core.state.get(key);
     if (value === undefined) return undefined;
-    const isShown = !isEphemeral(value) || this.#core.generations(this.writerOf(key));
-    return isShown ? decodeValue(value) : undefined;
+    const isVisible = !isEphemeral(value) || this.#core.isAlive(this.writerOf(key));
+    return isVisible ? decodeValue(value) : undefined;
   }
 
-  /** The life that wrote what stands; empty when none has. */
+  /** Returns the generation that last wrote `key`, or an empty string if there is no such write. */
   writerOf(key: string): string {
     return this.#core.state.writerOf(key) ?? "";
   }
 
-  /** @throws TypeError, RangeError for what cannot be kept; Error when the mesh is closed. */
-  set(key: string, value: Writable, ephemeral = false): void {
+  /**
+   * @throws InvalidTypeError or InvalidValueError if the key or value cannot be stored.
+   * @throws MeshClosedError if the mesh is closed.
+   */
+  set(key: string, value: MeshInput, ephemeral = false): void {
     this.#checkOpen();
     checkKey(key);
     this.#core.state.set(key, encodeValue(value, ephemeral), this.#core.nowMs());
-    this.#core.tellChanges();
+    this.#core.emitChanges();
   }
 
-  /** Returns whether there was anything to delete. */
+  /** Deletes `key` and returns whether it existed. */
   delete(key: string): boolean {
     this.#checkOpen();
     const stamp = this.#core.state.delete(key, this.#core.nowMs());
-    this.#core.tellChanges();
+    this.#core.emitChanges();
     return stamp !== undefined;
   }
 
-  /** The keys of a collection that begin with `start` and their values, ascending; without its prefix. */
+  /**
+   * Yields a collection's entries whose keys begin with `start`, sorted and with `prefix` removed.
+   */
   *entries(prefix: string, start = ""): Generator<[key: string, value: Value]> {
     for (const key of this.#keysFrom(prefix, prefix + start)) {
       const value = this.get(key);
@@ -109,7 +115,7 @@ export class MeshStore {
     }
   }
 
-  /** How many keys a collection has. */
+  /** Returns the number of visible keys in a collection. */
   count(prefix: string): number {
     const hidden = [...this.#ephemeral].filter(
       (key) => key.startsWith(prefix) && this.get(key) === undefined,
@@ -117,7 +123,7 @@ export class MeshStore {
     return (this.#keys.get(prefix)?.size ?? 0) - hidden.length;
   }
 
-  /** Calls `listener` with every change of a collection. Returns how to end that. */
+  /** Adds a listener for changes to a collection and returns an unsubscribe function. */
   listen(prefix: string, listener: ChangeListener): () => void {
     const listeners = this.#listeners.get(prefix) ?? new Set();
     this.#listeners.set(prefix, listeners.add(listener));
@@ -125,47 +131,55 @@ export class MeshStore {
   }
 
   keysChanged(keys: readonly string[]): void {
-    // What is left of a deletion goes without a word.
-    const told = keys.filter((key) => this.#noteEphemeral(key) || this.#turned.has(key));
-    if (this.#turned.size > 0) this.#turned.clear();
-    for (const key of told) this.#tell(key);
+    // Collecting a tombstone does not emit a change.
+    const changed = keys.filter(
+      (key) => this.#trackEphemeral(key) || this.#createdOrDeleted.has(key),
+    );
+    if (this.#createdOrDeleted.size > 0) this.#createdOrDeleted.clear();
+    for (const key of changed) this.#emit(key);
   }
 
-  /** A member has come or gone, and its ephemeral keys with it. */
+  /** Emits changes for a member's ephemeral keys, whose visibility follows its status. */
   memberChanged(id: string): void {
-    for (const key of this.#ephemeral) if (nodeOf(this.writerOf(key)) === id) this.#tell(key);
+    for (const key of this.#ephemeral) if (nodeOf(this.writerOf(key)) === id) this.#emit(key);
   }
 
-  /** In this collection each life has shares of its own. */
-  share<S extends Json>(prefix: string, sharing: Joining<S>): void {
-    const isKnown = this.#sharings.has(prefix);
-    this.#sharings.set(prefix, sharing as Joining<never>);
-    if (!isKnown && this.#hasInherited) this.#takeOver(prefix, sharing, false);
+  /** Registers a collection that stores one contribution per generation. */
+  registerCompactor<S extends Json>(prefix: string, compactor: Compactor<S>): void {
+    const isRegistered = this.#compactors.has(prefix);
+    this.#compactors.set(prefix, compactor as Compactor<never>);
+    if (!isRegistered && this.#hasInherited) this.#compact(prefix, compactor, false);
   }
 
-  /** Takes over what earlier lives of this node have left: see {@linkcode Inherited}. */
-  inherit(isKnown: boolean): void {
+  /** Adopts the keys of this node's previous generations; see {@linkcode InheritCallback}. */
+  inherit(isReplicated: boolean): void {
     this.#hasInherited = true;
     for (const key of this.#ephemeral) {
       const writer = this.writerOf(key);
       if (writer !== this.writer && nodeOf(writer) === nodeOf(this.writer)) this.delete(key);
     }
-    for (const [prefix, sharing] of this.#sharings) this.#takeOver(prefix, sharing, isKnown);
+    for (const [prefix, compactor] of this.#compactors)
+      this.#compact(prefix, compactor, isReplicated);
   }
 
   #checkOpen(): void {
-    if (this.#core.isOver) throw new Error("cannot write because the mesh is closed");
+    if (this.#core.isStopped) throw new MeshClosedError("write");
   }
 
-  #takeOver<S extends Json>(prefix: string, sharing: Joining<S>, isKnown: boolean): void {
+  #compact<S extends Json>(prefix: string, compactor: Compactor<S>, isReplicated: boolean): void {
     const entries = this.entries(prefix) as Iterable<[string, S]>;
-    for (const [key, value] of takeOver(entries, this.writer, sharing, isKnown)) {
+    for (const [key, value] of compactContributions(
+      entries,
+      this.writer,
+      compactor,
+      isReplicated,
+    )) {
       if (value === undefined) this.delete(prefix + key);
       else this.set(prefix + key, value);
     }
   }
 
-  /** An array, because whoever reads them may change them meanwhile. */
+  /** Returns a copy of the matching keys, because the caller may write while iterating. */
   #keysFrom(prefix: string, start: string): string[] {
     const all = this.#keys.get(prefix);
     const keys: string[] = [];
@@ -176,39 +190,39 @@ export class MeshStore {
     return keys;
   }
 
-  /** Returns whether the key has a value. */
-  #noteEphemeral(key: string): boolean {
+  /** Updates the set of ephemeral keys and returns whether `key` has a value. */
+  #trackEphemeral(key: string): boolean {
     const value = this.#core.state.get(key);
     if (value !== undefined && isEphemeral(value)) this.#ephemeral.add(key);
     else this.#ephemeral.delete(key);
     return value !== undefined;
   }
 
-  #list(key: string, isThere: boolean): void {
+  #updateIndex(key: string, isPresent: boolean): void {
     const prefix = collectionOf(key);
-    const keys = this.#keys.get(prefix) ?? new Ranking(compareTexts);
+    const keys = this.#keys.get(prefix) ?? new Ranking(compareStrings);
     this.#keys.set(prefix, keys);
-    if (isThere) keys.add(key);
+    if (isPresent) keys.add(key);
     else keys.delete(key);
   }
 
-  #tell(key: string): void {
+  #emit(key: string): void {
     const prefix = collectionOf(key);
     const listeners = this.#listeners.get(prefix);
     if (listeners === undefined || listeners.size === 0) return;
     const writer = this.writerOf(key);
-    const isOwn = writer === this.writer;
+    const isLocal = writer === this.writer;
     const change: StoredChange = {
       key: key.slice(prefix.length),
       value: this.get(key),
-      by: isOwn ? this.#id : nodeOf(writer),
-      isOwn,
+      origin: isLocal ? this.#id : nodeOf(writer),
+      isLocal,
       isContested: this.#core.state.isContested(key),
     };
-    tellAll(listeners, change);
+    emitAll(listeners, change);
   }
 }
 
-function compareTexts(a: string, b: string): number {
+function compareStrings(a: string, b: string): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }

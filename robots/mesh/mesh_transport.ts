@@ -1,82 +1,96 @@
 /**
- * What a mesh sends its messages with: UDP, unless it is given something else.
+ * The transport interface of a mesh, and its default UDP transport.
  *
  * @module
  */
+import { InvalidValueError } from "../errors.ts";
 import { quote } from "../engine/format.ts";
 import { type RobotId, robotId } from "../engine/ids.ts";
 import { FaultyTransport } from "../faults/faulty_transport.ts";
 import type { FaultPlan } from "../faults/plan.ts";
 import { REAL_TIME } from "../platform/clock.ts";
 import type { ClusterSecret, Keyring } from "../transport/datagrams/keyring.ts";
-import type { RetryOptions } from "../transport/datagrams/pace.ts";
+import type { RetryOptions } from "../transport/datagrams/congestion.ts";
 import type { Transport } from "../transport/transport.ts";
 import { openUdpTransport } from "../transport/udp/udp_transport.ts";
 
 export type { ClusterSecret, Keyring } from "../transport/datagrams/keyring.ts";
-export type { RetryOptions } from "../transport/datagrams/pace.ts";
+export type { RetryOptions } from "../transport/datagrams/congestion.ts";
 
-/** Who answers at an address. */
+/** Identity of a peer that completed a handshake. */
 export interface MeshPeerInfo {
+  /** The peer's node ID. */
   readonly id: RobotId;
+  /** The address the peer responded from. */
   readonly address: string;
-  /** The name of its present life, where the transport knows it. */
+  /** Name of the peer's current generation, if the transport knows it. */
   readonly generation?: string;
 }
 
-/** A medium for a mesh. Where names are enough to find a member only the transport's own contract is needed. */
+/** A transport for a mesh. Transports that route by node ID need none of the optional members. */
 export interface MeshTransport extends Transport {
-  /** The name of this life, greater than those of earlier ones: it shows which of two nodes with one name came later. */
+  /**
+   * Name of the local generation, which sorts after earlier ones. Used to resolve name conflicts.
+   */
   readonly generation?: string;
-  /** Where others find this node. */
+  /** Address advertised to peers. */
   readonly address?: string;
-  /** If it encrypts. */
-  readonly keys?: Keyring;
-  /** Finds out who is at an address; `onPeer` tells. */
-  greet?(address: string): void;
-  /** Where a member is, as others say. */
-  learn?(id: RobotId, address: string): void;
+  /** Encryption keys, if the transport supports encryption. */
+  readonly keyring?: Keyring;
+  /** Starts a handshake with `address`. The peer's identity is reported through `onPeer`. */
+  connect?(address: string): void;
+  /** Records a member's address, as learned through gossip. */
+  setAddress?(id: RobotId, address: string): void;
+  /** Adds a listener that is called when a peer connects, restarts or changes address. */
   onPeer?(listener: (peer: MeshPeerInfo) => void): void;
 }
 
+/** Node identity and options for the built-in UDP transport. */
 export interface UdpOptions {
-  /** The name of this node: no other one in the mesh has it. */
+  /** Node ID, unique within the mesh: 1 to 64 letters, digits, `_`, `.` or `-`. */
   readonly id: string;
-  /** The UDP port to listen at, or host and port, also as `host:port`. @default any free port of 127.0.0.1 */
+  /**
+   * UDP address to listen on: a port, `host:port` or `{ host, port }`.
+   *
+   * @default a free port on 127.0.0.1
+   */
   readonly bind?: number | string | { readonly host?: string; readonly port?: number };
   /**
-   * Keys that all nodes have: the first one encrypts, all of them decrypt. 32 random bytes each, or a text
-   * that nobody can guess. Needed for any address but loopback. {@linkcode Mesh.keys} changes them.
+   * Encryption keys shared by all nodes. The first key encrypts, and all keys decrypt. Each is 32
+   * random bytes or a passphrase of at least 12 characters. Required for non-loopback addresses.
+   * Rotate them with {@linkcode Mesh.keyring}.
+   *
+   * @default []
    */
   readonly keys?: readonly ClusterSecret[];
-  /** Whether any address will do without a key. @default false */
+  /** Allows listening on a non-loopback address without encryption. @default false */
   readonly insecure?: boolean;
-  /** When datagrams without an answer are sent again, and when a peer is given up. */
+  /** Retransmission timeouts and retry limit. */
   readonly retry?: RetryOptions;
-  /** What happens to datagrams on their way out, to try out how the mesh copes (docs/faults.md). */
+  /** Faults to inject into outgoing datagrams, for testing (see docs/faults.md). @default none */
   readonly faults?: FaultPlan;
 }
 
 const PORT_MAX = 65_535;
 
-/** Between two greetings of the peers to join through: while alone, and later. */
-const GREET_MS = 500;
-const GREET_AGAIN_MS = 30_000;
+/** Intervals between connection attempts to seed peers, before and after joining. */
+const JOIN_INTERVAL_MS = 500;
+const REJOIN_INTERVAL_MS = 30_000;
 
 /**
- * Greets these addresses as long as `after` calls back. They may be taken later than this node begins, and two
- * halves of a mesh may have begun without each other.
+ * Connects to the seed addresses periodically until the timers are canceled. Seeds may start after
+ * this node, and two parts of a mesh may have formed independently.
  */
-export function greetRegularly(
+export function connectPeriodically(
   transport: MeshTransport,
   addresses: readonly string[],
   isAlone: () => boolean,
   after: (delayMs: number, action: () => void) => void,
 ): void {
   if (addresses.length === 0) return;
-  for (const address of addresses) transport.greet!(address);
-  const delayMs = isAlone() ? GREET_MS : GREET_AGAIN_MS;
-  after(delayMs, () => greetRegularly(transport, addresses, isAlone, after));
+  for (const address of addresses) transport.connect!(address);
+  const delayMs = isAlone() ? JOIN_INTERVAL_MS : REJOIN_INTERVAL_MS;
+  after(delayMs, () => connectPeriodically(transport, addresses, isAlone, after));
 }
 
 /** Calls `use` with an address advertised by a peer. Ignores an address that is empty or that `use` rejects. */
@@ -88,38 +102,43 @@ export function tryAdvertisedAddress(address: string, use: (address: string) => 
   }
 }
 
-/** @throws RangeError for a name that no node can have; Error when the address cannot be used. */
+/**
+ * Opens the default UDP transport.
+ *
+ * @throws InvalidValueError if the ID, address or a key is invalid.
+ * @throws Error if the socket cannot be bound.
+ */
 export function openUdp(options: UdpOptions, generation: string): Promise<MeshTransport> {
   const { id, bind = 0, keys = [], insecure = false, retry = {}, faults } = options;
   return openUdpTransport({
-    ...placeOf(bind),
+    ...parseBind(bind),
     self: robotId(id),
     generation,
     keys,
     insecure,
     retry,
-    ...(faults !== undefined && { through: under(faults, generation) }),
+    ...(faults !== undefined && { through: withFaults(faults, generation) }),
   });
 }
 
-/** @throws RangeError for a port that cannot be. */
-function placeOf(bind: NonNullable<UdpOptions["bind"]>): { host?: string; port?: number } {
-  const place = typeof bind === "object" ? (bind ?? {}) : written(String(bind));
-  const { port = 0 } = place;
-  if (Number.isInteger(port) && port >= 0 && port <= PORT_MAX) return place;
-  throw new RangeError(
-    `cannot listen because bind must be a port from 0 to ${PORT_MAX}, or host:port: got ${quote(bind)}`,
+/** @throws InvalidValueError if the port is out of range. */
+function parseBind(bind: NonNullable<UdpOptions["bind"]>): { host?: string; port?: number } {
+  const address = typeof bind === "object" ? (bind ?? {}) : parseHostPort(String(bind));
+  const { port = 0 } = address;
+  if (Number.isInteger(port) && port >= 0 && port <= PORT_MAX) return address;
+  throw new InvalidValueError(
+    `bind must be a port from 0 to ${PORT_MAX} or host:port, got ${quote(bind)}`,
   );
 }
 
-/** `5001` or `localhost:5001`. */
-function written(bind: string): { host?: string; port: number } {
+/** Parses `port` or `host:port`. */
+function parseHostPort(bind: string): { host?: string; port: number } {
   const [, host, digits] = /^(?:\[?(.+?)\]?:)?(\d+)$/.exec(bind) ?? [];
   return { ...(host !== undefined && { host }), port: Number(digits) };
 }
 
-/** Datagrams under a fault plan. */
-function under(plan: FaultPlan, seed: string): (datagrams: Transport) => Transport {
+/** Returns a wrapper that applies a fault plan to outgoing datagrams. */
+function withFaults(plan: FaultPlan, seed: string): (datagrams: Transport) => Transport {
   const startedAtMs = REAL_TIME.nowMs();
   return (inner) => new FaultyTransport({ inner, plan, seed, timers: REAL_TIME, startedAtMs });
 }

@@ -1,5 +1,5 @@
 /**
- * Messages of a mesh: one byte says what follows.
+ * Mesh message framing. The first byte identifies the message type.
  *
  * @module
  */
@@ -7,20 +7,21 @@ import { ByteReader, ByteWriter } from "../crdt/bytes.ts";
 import type { Message } from "../engine/message.ts";
 import { SYNC_CODEC } from "../engine/state_replica.ts";
 import { decodeMessage, encodeMessage } from "../runtime/envelope.ts";
-import { wireGenerationOf } from "../engine/life_number.ts";
+import { wireGenerationOf } from "../engine/generation.ts";
 import { decodeMembership } from "./membership_message.ts";
 
 export const MEMBERSHIP = 1;
 export const GOSSIP = 2;
-/** An observer asks. */
+/** Subscription request from an observer. */
 export const OBSERVE = 3;
-/** A member answers it. */
+/** Report from a member to an observer. */
 export const REPORT = 4;
 
 type Gossip = Message<undefined, Uint8Array>;
 
 /**
- * @param life The life of the member that it is for: another one would take an answer for one to its own question.
+ * @param generation The recipient's generation. Without it, a restarted recipient could mistake a
+ *   stale response for the response to its own request.
  */
 export function encodeGossip(message: Gossip, generation: number): Uint8Array {
   return new ByteWriter()
@@ -29,17 +30,19 @@ export function encodeGossip(message: Gossip, generation: number): Uint8Array {
     .finish();
 }
 
-/** A message, and the generation of the life that it is for; `undefined` for anything else. */
+/**
+ * Decodes a gossip message and its target generation, or returns `undefined` if it is malformed.
+ */
 export function decodeGossip(
   body: Uint8Array,
 ): [targetGeneration: number, message: Gossip] | undefined {
   const reader = new ByteReader(body);
   const targetGeneration = reader.fixed();
-  const decoded = decodeMessage(reader.raw(reader.left), SYNC_CODEC);
+  const decoded = decodeMessage(reader.raw(reader.remaining), SYNC_CODEC);
   return decoded.ok ? [targetGeneration, decoded.message] : undefined;
 }
 
-/** The member that a message is from; `undefined` when it says of none. */
+/** Returns the ID of the member that sent a message, or `undefined` if it does not identify one. */
 export function senderOf(message: Uint8Array): string | undefined {
   const body = message.subarray(1);
   if (message[0] === GOSSIP) return decodeGossip(body)?.[1].from;

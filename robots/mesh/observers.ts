@@ -1,6 +1,6 @@
 /**
- * Those who watch a mesh without being members: as long as they ask for it, this member sends them what it
- * does. Nobody counts on them.
+ * Streams a member's events to subscribed observers. Observers are not members and must keep
+ * renewing their subscriptions.
  *
  * @module
  */
@@ -13,93 +13,94 @@ import type { MemberEventKind } from "./membership.ts";
 import { encodeReport } from "./report.ts";
 import { labelOf } from "./values.ts";
 
-/** Who has not asked for so long is gone. */
+/** A subscription expires unless it is renewed within this time. */
 export const OBSERVER_LEASE_MS = 15_000;
 
-/** Events gather for so long. */
+/** Time to batch events before sending a report. */
 const REPORT_MS = 100;
 
 const OBSERVERS_MAX = 16;
 
-/** Of so many keys that change at once the names are reported. */
-const KEYS_SHOWN_MAX = 16;
+/** Maximum number of key names reported per batch of changes. */
+const REPORTED_KEYS_MAX = 16;
 
-/** Longer names of keys are cut off. */
+/** Reported key names are truncated to this length. */
 const LABEL_LENGTH_MAX = 64;
 
-/** What a member shows of itself. */
+/** The interface to the member being observed. */
 export interface Observed {
   readonly self: Pick<Origin, "generation"> & { readonly id: RobotId };
-  /** The time of the mesh. */
+  /** Returns the mesh time. */
   readonly nowMs: () => number;
   readonly after: (delayMs: number, action: () => void) => void;
   readonly members: () => readonly Member[];
-  /** What it holds. */
+  /** Returns the digest of the member's state. */
   readonly digest: () => StateDigest;
-  /** An observer has asked for the first time, or again: it is no member. */
-  readonly met: (id: string) => void;
+  /** Called when an observer subscribes or renews, which identifies it as a non-member. */
+  readonly onSubscribe: (id: string) => void;
   readonly send: (to: string, report: Uint8Array) => void;
 }
 
 export class Observers {
   readonly #observed: Observed;
   readonly #events: EventBuffer;
-  readonly #beganMs: number;
-  /** Until when each of them is sent what happens. */
-  readonly #untilMs = new Map<string, number>();
+  readonly #startedAtMs: number;
+  /** Lease expiry time of each observer. */
+  readonly #expiresAtMs = new Map<string, number>();
   #isReporting = false;
-  /** Whether the next report says who is there. */
-  #hasChanged = false;
+  /** Whether the next report must include the member list. */
+  #membersChanged = false;
 
   constructor(observed: Observed) {
     this.#observed = observed;
     this.#events = new EventBuffer(observed.self.id, observed.self.generation, "");
-    this.#beganMs = observed.nowMs();
+    this.#startedAtMs = observed.nowMs();
   }
 
   get ids(): readonly string[] {
     const nowMs = this.#observed.nowMs();
-    for (const [id, untilMs] of this.#untilMs) if (untilMs < nowMs) this.#untilMs.delete(id);
-    return [...this.#untilMs.keys()];
+    for (const [id, expiresAtMs] of this.#expiresAtMs)
+      if (expiresAtMs < nowMs) this.#expiresAtMs.delete(id);
+    return [...this.#expiresAtMs.keys()];
   }
 
-  /** Somebody asks for what happens here; the answer says who else is there. */
-  receive(question: Uint8Array): void {
-    const { nowMs, members, met, send } = this.#observed;
-    const reader = new ByteReader(question);
+  /** Handles a subscription request and responds with the member list. */
+  receive(request: Uint8Array): void {
+    const { nowMs, members, onSubscribe, send } = this.#observed;
+    const reader = new ByteReader(request);
     const id = reader.text();
     if (!reader.end || !isRobotId(id)) return;
-    met(id);
+    onSubscribe(id);
     const isNew = !this.ids.includes(id);
-    if (isNew && this.#untilMs.size >= OBSERVERS_MAX) return;
-    this.#untilMs.set(id, nowMs() + OBSERVER_LEASE_MS);
+    if (isNew && this.#expiresAtMs.size >= OBSERVERS_MAX) return;
+    this.#expiresAtMs.set(id, nowMs() + OBSERVER_LEASE_MS);
     send(id, encodeReport({ nowMs: nowMs(), members: members(), events: [] }));
-    if (isNew) this.#add("started", { alone: true, fields: this.#state() }, this.#beganMs);
+    if (isNew) this.#add("started", { alone: true, fields: this.#state() }, this.#startedAtMs);
   }
 
   sent(message: Origin & { readonly update: unknown }, to: RobotId): void {
-    if (this.#untilMs.size > 0) this.#add("sent", { ...idOf(message), peer: to });
+    if (this.#expiresAtMs.size > 0) this.#add("sent", { ...idOf(message), peer: to });
   }
 
   received(message: Origin & { readonly update: unknown }): void {
-    if (this.#untilMs.size > 0) this.#add("received", { ...idOf(message), peer: message.from });
+    if (this.#expiresAtMs.size > 0) this.#add("received", { ...idOf(message), peer: message.from });
   }
 
-  /** Keys have changed, by a message of `peer` or by this member. */
+  /** Records changed keys. `peer` is the sender, or `undefined` for a local write. */
   changed(keys: readonly string[], peer?: RobotId): void {
-    if (this.#untilMs.size === 0) return;
+    if (this.#expiresAtMs.size === 0) return;
     const kind = peer === undefined ? "wrote" : "merged";
-    const shown = keys.slice(0, KEYS_SHOWN_MAX);
-    for (const key of shown) {
+    const reported = keys.slice(0, REPORTED_KEYS_MAX);
+    for (const key of reported) {
       const label = labelOf(key).slice(0, LABEL_LENGTH_MAX);
       this.#add(kind, { key: label, ...(peer !== undefined && { peer }) });
     }
-    this.#add(kind, { count: keys.length - shown.length, fields: this.#state() });
+    this.#add(kind, { count: keys.length - reported.length, fields: this.#state() });
   }
 
   memberChanged(kind: MemberEventKind, { id }: Member): void {
-    if (this.#untilMs.size === 0) return;
-    this.#hasChanged = true;
+    if (this.#expiresAtMs.size === 0) return;
+    this.#membersChanged = true;
     this.#add(kind, { peer: id as RobotId });
   }
 
@@ -115,10 +116,10 @@ export class Observers {
     const { nowMs, members, send } = this.#observed;
     const report = encodeReport({
       nowMs: nowMs(),
-      members: this.#hasChanged ? members() : [],
+      members: this.#membersChanged ? members() : [],
       events: this.#events.drain(),
     });
-    this.#hasChanged = false;
+    this.#membersChanged = false;
     for (const id of this.ids) send(id, report);
   }
 

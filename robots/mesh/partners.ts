@@ -1,37 +1,38 @@
 /**
- * Whom a member exchanges data with: in a small mesh with everybody, in a large one with those that have spoken to
- * it. The others may have been made up, and would be most of all.
+ * Selects the peers to exchange data with: all members of a small mesh, but in a large mesh only
+ * those that have contacted this node directly. This stops a flood of forged members from crowding
+ * out real ones.
  *
  * @module
  */
 import type { RobotId } from "../engine/ids.ts";
 import { Roster } from "../engine/roster.ts";
-import { isLiving, type Member } from "./member.ts";
+import { isLive, type Member } from "./member.ts";
 
-/** In a mesh of so many everybody speaks with everybody. */
-const EVERYBODY_MAX = 32;
+/** Largest mesh in which every member is a gossip partner. */
+const FULL_MESH_MAX = 32;
 
 export class Partners {
   readonly #members: () => readonly Member[];
-  readonly #heard: Set<string>;
-  /** Listed when it is needed: many members may come at once. */
+  readonly #verified: Set<string>;
+  /** Rebuilt lazily, because many members may join at once. */
   #roster: Roster | undefined;
 
-  /** @param self Is always among them. */
+  /** @param self The local node ID, which is always in the roster. */
   constructor(self: string, members: () => readonly Member[]) {
     this.#members = members;
-    this.#heard = new Set([self]);
+    this.#verified = new Set([self]);
   }
 
-  /** A member has spoken. */
-  hear(id: string): void {
-    if (this.#heard.has(id)) return;
-    this.#heard.add(id);
+  /** Records that a message was received directly from `id`. */
+  markVerified(id: string): void {
+    if (this.#verified.has(id)) return;
+    this.#verified.add(id);
     this.#roster = undefined;
   }
 
-  /** Members have come or gone. */
-  changed(): void {
+  /** Invalidates the roster after a membership change. */
+  invalidate(): void {
     this.#roster = undefined;
   }
 
@@ -40,12 +41,12 @@ export class Partners {
   }
 
   #list(): Roster {
-    const living = this.#members().filter(isLiving);
-    const ids = living.map(({ id }) => id as RobotId);
-    const heard = ids.filter((id) => this.#heard.has(id));
-    // Whoever is gone takes no memory.
-    this.#heard.clear();
-    for (const id of heard) this.#heard.add(id);
-    return new Roster(ids.length <= EVERYBODY_MAX ? ids : heard);
+    const live = this.#members().filter(isLive);
+    const ids = live.map(({ id }) => id as RobotId);
+    const verified = ids.filter((id) => this.#verified.has(id));
+    // Drop departed members to bound memory use.
+    this.#verified.clear();
+    for (const id of verified) this.#verified.add(id);
+    return new Roster(ids.length <= FULL_MESH_MAX ? ids : verified);
   }
 }

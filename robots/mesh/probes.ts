@@ -1,16 +1,16 @@
 /**
- * Probes of other members: directly, then through helpers. A member that fails to get answers from many
- * is probably the slow one, so it waits longer before it suspects others (Lifeguard's local health).
+ * Direct and indirect failure detection probes. A node that misses many acks is probably slow
+ * itself, so it extends its timeouts before suspecting peers (Lifeguard's local health awareness).
  *
  * @module
  */
-import type { Environment } from "../engine/surroundings.ts";
+import type { Environment } from "../engine/environment.ts";
 
-/** How much longer than usual a member waits at most, in usual times. */
+/** Maximum local health score. Timeouts are multiplied by the score plus one. */
 const HEALTH_MAX = 8;
 
-/** 0 when this member gets its answers; times grow with it. */
-export class LocalHealth {
+/** Lifeguard's local health multiplier. The score is 0 when healthy and rises with missed acks. */
+class LocalHealth {
   #score = 0;
 
   get factor(): number {
@@ -21,8 +21,8 @@ export class LocalHealth {
     this.#score = Math.max(0, this.#score - 1);
   }
 
-  worsen(by = 1): void {
-    this.#score = Math.min(HEALTH_MAX, this.#score + by);
+  worsen(amount = 1): void {
+    this.#score = Math.min(HEALTH_MAX, this.#score + amount);
   }
 }
 
@@ -32,17 +32,17 @@ export interface ProbesOptions {
 }
 
 export interface ProbeEffects {
-  ping(to: string, number: number): void;
+  ping(to: string, seq: number): void;
   /** Asks a helper to probe `target`. */
-  ask(helper: string, target: string, number: number): void;
+  pingRequest(helper: string, target: string, seq: number): void;
   helpers(target: string): readonly { readonly id: string }[];
-  /** Nobody has heard from this member. */
+  /** Called when both the direct and the indirect probes of a member have timed out. */
   failed(id: string): void;
 }
 
 interface Probe {
-  readonly answered: () => void;
-  /** Answers of helpers that are still expected: each says whether it got one itself. */
+  readonly onAck: () => void;
+  /** Number of helpers that have not yet responded with an ack or nack. */
   helpers: number;
 }
 
@@ -51,8 +51,8 @@ export class Probes {
   readonly #environment: Environment;
   readonly #options: ProbesOptions;
   readonly #effects: ProbeEffects;
-  readonly #waiting = new Map<number, Probe>();
-  #last = 0;
+  readonly #pending = new Map<number, Probe>();
+  #lastSeq = 0;
 
   constructor(environment: Environment, options: ProbesOptions, effects: ProbeEffects) {
     this.#environment = environment;
@@ -60,55 +60,55 @@ export class Probes {
     this.#effects = effects;
   }
 
-  /** Probes a member; it has failed if no answer comes within the period. */
-  begin(id: string): void {
+  /** Probes a member and reports a failure if no ack arrives within the probe interval. */
+  probe(id: string): void {
     const { after } = this.#environment;
     const { health } = this;
-    const number = this.#open(() => health.improve());
-    this.#effects.ping(id, number);
+    const seq = this.#register(() => health.improve());
+    this.#effects.ping(id, seq);
     after(this.#options.probeTimeoutMs * health.factor, () => {
-      const probe = this.#waiting.get(number);
+      const probe = this.#pending.get(seq);
       if (probe === undefined) return;
       const helpers = this.#effects.helpers(id);
       probe.helpers = helpers.length;
-      for (const helper of helpers) this.#effects.ask(helper.id, id, number);
-      this.#effects.ping(id, number);
+      for (const helper of helpers) this.#effects.pingRequest(helper.id, id, seq);
+      this.#effects.ping(id, seq);
     });
     after(this.#options.probeIntervalMs * health.factor, () => {
-      const probe = this.#waiting.get(number);
+      const probe = this.#pending.get(seq);
       if (probe === undefined) return;
-      this.#waiting.delete(number);
-      // Helpers that are not heard either say that it is this member's own connection.
+      this.#pending.delete(seq);
+      // Missing nacks from helpers suggest that the local connection is at fault.
       health.worsen(Math.max(1, probe.helpers));
       this.#effects.failed(id);
     });
   }
 
-  /** Probes a member for another one, and says whether it answered. */
-  tryFor(id: string, done: (isAlive: boolean) => void): void {
-    const number = this.#open(() => done(true));
-    this.#effects.ping(id, number);
-    // Before the one that asked gives up.
+  /** Probes a member on behalf of a peer and reports whether it acknowledged. */
+  probeForPeer(id: string, done: (isAlive: boolean) => void): void {
+    const seq = this.#register(() => done(true));
+    this.#effects.ping(id, seq);
+    // Time out early, so that the nack reaches the requester before its own timeout.
     this.#environment.after(this.#options.probeTimeoutMs * 0.8, () => {
-      if (this.#waiting.delete(number)) done(false);
+      if (this.#pending.delete(seq)) done(false);
     });
   }
 
-  answered(number: number): void {
-    const probe = this.#waiting.get(number);
-    this.#waiting.delete(number);
-    probe?.answered();
+  onAck(seq: number): void {
+    const probe = this.#pending.get(seq);
+    this.#pending.delete(seq);
+    probe?.onAck();
   }
 
-  /** A helper got no answer itself. */
-  refused(number: number): void {
-    const probe = this.#waiting.get(number);
+  /** Records that a helper could not reach the target either. */
+  onNack(seq: number): void {
+    const probe = this.#pending.get(seq);
     if (probe !== undefined) probe.helpers -= 1;
   }
 
-  #open(answered: () => void): number {
-    this.#last += 1;
-    this.#waiting.set(this.#last, { answered, helpers: 0 });
-    return this.#last;
+  #register(onAck: () => void): number {
+    this.#lastSeq += 1;
+    this.#pending.set(this.#lastSeq, { onAck, helpers: 0 });
+    return this.#lastSeq;
   }
 }

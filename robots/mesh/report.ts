@@ -1,9 +1,9 @@
 /**
- * What members of a mesh send to those who watch it.
+ * Wire format of the messages between observers and members.
  *
  * ```text
- * OBSERVE  id of the observer
- * REPORT   time of the mesh, members: count and each, events: count and each after its length
+ * OBSERVE  observer ID
+ * REPORT   mesh time, member count, members, event count, length-prefixed events
  * ```
  *
  * @module
@@ -13,13 +13,13 @@ import { decodeEvent, encodeEvent, type HearsayEvent } from "../runtime/events.t
 import { type Member, readMember, writeMember } from "./member.ts";
 
 export interface Report {
-  /** When it was sent; the times of its events are on the same scale. */
+  /** Mesh time at which the report was sent. Event times use the same clock. */
   readonly nowMs: number;
   readonly members: readonly Member[];
   readonly events: readonly HearsayEvent[];
 }
 
-/** The least that a member and an event take. */
+/** Minimum encoded sizes of a member and an event. */
 const MEMBER_BYTES_MIN = 6;
 const EVENT_BYTES_MIN = 2;
 
@@ -31,7 +31,7 @@ export function encodeReport({ nowMs, members, events }: Report): Uint8Array {
   return writer.finish();
 }
 
-/** `undefined` for anything else. */
+/** Decodes a report, or returns `undefined` if it is malformed. */
 export function decodeReport(bytes: Uint8Array): Report | undefined {
   const reader = new ByteReader(bytes);
   const nowMs = reader.number();

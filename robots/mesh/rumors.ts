@@ -1,45 +1,47 @@
 /**
- * News of members that are passed on a few times each: the least passed on goes first.
+ * Queue of membership updates to gossip. Each is sent a limited number of times, and the least-sent
+ * updates go first.
  *
  * @module
  */
 import type { Member } from "./member.ts";
 import { encodeMember } from "./membership_message.ts";
 
-/** Less than any piece of news has. */
+/** Lower bound on the size of an encoded update. */
 const BYTES_MIN = 8;
 
 export class Rumors {
-  /** By how often they were passed on, then by member. */
+  /** Encoded updates, indexed by transmit count and then by member ID. */
   readonly #rumors: Map<string, Uint8Array>[] = [];
 
   get size(): number {
     return this.#rumors.reduce((sum, { size }) => sum + size, 0);
   }
 
-  /** Takes the place of what was said of this member before. */
+  /** Queues an update, replacing any queued update for the same member. */
   add(member: Member): void {
     for (const rumors of this.#rumors) rumors.delete(member.id);
     this.#at(0).set(member.id, encodeMember(member));
   }
 
   /**
-   * As many as fit into `bytesMax`, encoded. Each is forgotten once it was taken `timesMax` times.
+   * Returns as many encoded updates as fit in `bytesMax`. Each is dropped after `transmitsMax`
+   * sends.
    */
-  take(bytesMax: number, timesMax: number): Uint8Array[] {
-    let left = bytesMax;
+  take(bytesMax: number, transmitsMax: number): Uint8Array[] {
+    let remaining = bytesMax;
     const taken: (readonly [sent: number, id: string, rumor: Uint8Array])[] = [];
     for (const [sent, rumors] of this.#rumors.entries()) {
       for (const [id, rumor] of rumors) {
-        if (left < BYTES_MIN) break;
-        if (rumor.length > left) continue;
-        left -= rumor.length;
+        if (remaining < BYTES_MIN) break;
+        if (rumor.length > remaining) continue;
+        remaining -= rumor.length;
         taken.push([sent, id, rumor]);
       }
     }
     for (const [sent, id, rumor] of taken) {
       this.#rumors[sent]!.delete(id);
-      if (sent + 1 < timesMax) this.#at(sent + 1).set(id, rumor);
+      if (sent + 1 < transmitsMax) this.#at(sent + 1).set(id, rumor);
     }
     return taken.map(([, , rumor]) => rumor);
   }

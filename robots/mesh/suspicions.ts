@@ -1,17 +1,17 @@
 /**
- * How long a suspected member has to refute it: long when one member suspects it, shorter with each that
- * agrees (Lifeguard: Dadgar, Phillips and Currey 2018, "Lifeguard: Local Health Awareness for More
+ * Suspicion timers. The time a member has to refute a suspicion shrinks with each independent
+ * confirmation (Dadgar, Phillips and Currey 2018, "Lifeguard: Local Health Awareness for More
  * Accurate Failure Detection").
  *
  * @module
  */
-import type { Cancel, Environment } from "../engine/surroundings.ts";
+import type { Cancel, Environment } from "../engine/environment.ts";
 
-/** Independent suspicions after which the time is at its shortest. */
+/** Number of independent confirmations at which the timeout reaches its minimum. */
 const CONFIRMATIONS = 3;
 
-/** The longest time, in shortest ones. */
-const PATIENCE = 6;
+/** Maximum timeout as a multiple of the minimum. */
+const MAX_TIMEOUT_MULTIPLIER = 6;
 
 interface Suspicion {
   readonly id: string;
@@ -23,37 +23,37 @@ interface Suspicion {
 
 export class Suspicions {
   readonly #environment: Environment;
-  readonly #leastMs: () => number;
-  readonly #trusted: () => number;
+  readonly #minTimeoutMs: () => number;
+  readonly #aliveCount: () => number;
   readonly #expired: (id: string) => void;
   readonly #suspicions = new Map<string, Suspicion>();
-  /** Members that could confirm a suspicion, at most as many as it takes. */
+  /** Number of members able to confirm a suspicion, capped at `CONFIRMATIONS`. */
   #confirmers = CONFIRMATIONS;
 
   /**
-   * @param leastMs The shortest time, for the present number of members.
-   * @param trusted How many living members nobody suspects.
-   * @param expired Called when a member has not refuted it in time.
+   * @param minTimeoutMs Returns the minimum timeout for the current cluster size.
+   * @param aliveCount Returns the number of members that are alive and not suspected.
+   * @param expired Called when a member fails to refute a suspicion in time.
    */
   constructor(
     environment: Environment,
-    leastMs: () => number,
-    trusted: () => number,
+    minTimeoutMs: () => number,
+    aliveCount: () => number,
     expired: (id: string) => void,
   ) {
     this.#environment = environment;
-    this.#leastMs = leastMs;
-    this.#trusted = trusted;
+    this.#minTimeoutMs = minTimeoutMs;
+    this.#aliveCount = aliveCount;
     this.#expired = expired;
   }
 
-  /** The member that will be the next to have had its time. */
+  /** The member whose suspicion expires next. */
   get next(): string | undefined {
     const [first] = [...this.#suspicions].sort(([, a], [, b]) => a.endMs - b.endMs);
     return first?.[0];
   }
 
-  /** `accuser` suspects a member. Returns whether that counts, so that others should know. */
+  /** Records that `accuser` suspects `id`. Returns true if this is new and should be gossiped. */
   add(id: string, accuser: string): boolean {
     const known = this.#suspicions.get(id);
     if (known !== undefined && (known.accusers.has(accuser) || known.accusers.size > CONFIRMATIONS))
@@ -67,38 +67,40 @@ export class Suspicions {
     };
     suspicion.accusers.add(accuser);
     this.#suspicions.set(id, suspicion);
-    // One of them is the accuser. Where most members have died at once nobody is left to confirm that.
-    const confirmers = Math.min(CONFIRMATIONS, this.#trusted() - 1);
+    // Exclude the accuser. After a mass failure there may be no members left to confirm.
+    const confirmers = Math.min(CONFIRMATIONS, this.#aliveCount() - 1);
     const changed = confirmers === this.#confirmers ? [suspicion] : this.#suspicions.values();
     this.#confirmers = confirmers;
-    for (const each of changed) this.#await(each);
+    for (const each of changed) this.#scheduleExpiry(each);
     return true;
   }
 
-  #await(suspicion: Suspicion): void {
+  #scheduleExpiry(suspicion: Suspicion): void {
     const { nowMs, after } = this.#environment;
     suspicion.cancel();
-    suspicion.endMs = suspicion.sinceMs + this.#timeMs(suspicion.accusers.size - 1);
+    suspicion.endMs = suspicion.sinceMs + this.#timeoutMs(suspicion.accusers.size - 1);
     suspicion.cancel = after(Math.max(0, suspicion.endMs - nowMs()), () => {
       this.#suspicions.delete(suspicion.id);
       this.#expired(suspicion.id);
     });
   }
 
-  /** The member has refuted it, or is dead. */
-  end(id: string): void {
+  /** Cancels a suspicion after the member has refuted it or been declared dead. */
+  clear(id: string): void {
     this.#suspicions.get(id)?.cancel();
     this.#suspicions.delete(id);
   }
 
   stop(): void {
-    for (const id of this.#suspicions.keys()) this.end(id);
+    for (const id of this.#suspicions.keys()) this.clear(id);
   }
 
-  #timeMs(confirmations: number): number {
-    const leastMs = this.#leastMs();
-    if (this.#confirmers < 1) return leastMs;
-    const share = Math.log(confirmations + 1) / Math.log(this.#confirmers + 1);
-    return leastMs * Math.max(1, PATIENCE - (PATIENCE - 1) * share);
+  #timeoutMs(confirmations: number): number {
+    const minTimeoutMs = this.#minTimeoutMs();
+    if (this.#confirmers < 1) return minTimeoutMs;
+    const fraction = Math.log(confirmations + 1) / Math.log(this.#confirmers + 1);
+    return (
+      minTimeoutMs * Math.max(1, MAX_TIMEOUT_MULTIPLIER - (MAX_TIMEOUT_MULTIPLIER - 1) * fraction)
+    );
   }
 }

@@ -1,19 +1,20 @@
 /**
- * Values and keys of a mesh as its replicated map holds them.
+ * Encoding of mesh keys and values in the replicated map.
  *
  * ```text
- * value   JSON as its text, after a space when it is ephemeral
- *         bytes after another one: 1 when they are ephemeral, or 0
- * key     kind of the collection, its name, 0, the key in it
+ * value   JSON text, prefixed with a space if ephemeral
+ *         or bytes, prefixed with a flag byte: 1 if ephemeral, otherwise 0
+ * key     collection kind, collection name, NUL, key within the collection
  * ```
  *
  * @module
  */
+import { InvalidTypeError, InvalidValueError } from "../errors.ts";
 import { utf8 } from "../crdt/bytes.ts";
 import type { KvValue } from "../crdt/kv_write.ts";
 import { parseJson, stringifyJson } from "../engine/json.ts";
 
-/** What JSON can say. Integers beyond 2^53 are a `bigint`. */
+/** A JSON value. Integers beyond 2^53 are represented as `bigint`. */
 export type Json =
   | null
   | boolean
@@ -23,43 +24,45 @@ export type Json =
   | readonly Json[]
   | { readonly [key: string]: Json };
 
-/** JSON, or bytes. */
+/** A stored value: JSON or bytes. */
 export type Value = Json | Uint8Array;
 
-/** What can be written: also objects of an interface, which TypeScript does not take for JSON. */
-export type Writable = Value | object;
+/**
+ * A value accepted by writes. Includes `object` because interface types are not assignable to
+ * `Json`.
+ */
+export type MeshInput = Value | object;
 
-/** Largest value, bytes: 100 KiB. A message has to hold it. */
+/** Maximum value size (100 KiB). A value must fit in one message. */
 export const VALUE_BYTES_MAX = 100 * 1024;
 
-/** Longest key. With the largest value it fits into a message, whatever its characters are. */
-export const KEY_LENGTH_MAX = 8000;
+/** Maximum key length. Any such key fits in one message together with the largest value. */
+const KEY_LENGTH_MAX = 8000;
 
 const JSON_TYPES = new Set(["string", "boolean", "bigint"]);
 
-/** JSON may begin with it. */
+/** Marks ephemeral values. JSON parsers ignore the leading space. */
 const EPHEMERAL = " ";
 
 /**
- * Encodes a value.
+ * Encodes a value for storage.
  *
- * @throws TypeError when it is neither JSON nor bytes, RangeError when it is too large.
+ * @throws InvalidTypeError if it is neither JSON nor bytes.
+ * @throws InvalidValueError if it is too large.
  */
-export function encodeValue(value: Writable, ephemeral = false): KvValue {
+export function encodeValue(value: MeshInput, ephemeral = false): KvValue {
   const isBytes = value instanceof Uint8Array;
-  // Throws for circles.
+  // Throws on circular references.
   const text = isBytes ? "" : stringifyJson(value);
-  // An object may say that it is nothing in JSON.
-  const flaw = isBytes
+  // `text` is undefined if the value's `toJSON()` returns undefined.
+  const nonJson = isBytes
     ? undefined
-    : (flawOf(value) ?? (text === undefined ? "nothing" : undefined));
-  if (flaw !== undefined)
-    throw new TypeError(`cannot keep a value because it must be JSON or bytes: got ${flaw}`);
+    : (findNonJson(value) ?? (text === undefined ? "undefined" : undefined));
+  if (nonJson !== undefined)
+    throw new InvalidTypeError(`value must be JSON or a Uint8Array, got ${nonJson}`);
   const length = isBytes ? value.length : lengthOf(text);
   if (length > VALUE_BYTES_MAX)
-    throw new RangeError(
-      `cannot keep a value because it must have at most ${VALUE_BYTES_MAX} bytes: got ${length}`,
-    );
+    throw new InvalidValueError(`value must be at most ${VALUE_BYTES_MAX} bytes, got ${length}`);
   if (!isBytes) return ephemeral ? EPHEMERAL + text : text;
   const bytes = new Uint8Array(1 + length);
   bytes[0] = Number(ephemeral);
@@ -67,48 +70,48 @@ export function encodeValue(value: Writable, ephemeral = false): KvValue {
   return bytes;
 }
 
-/** In bytes, for texts that may be too long. */
+/** Returns the UTF-8 length of `text`, or a lower bound if it cannot exceed the size limit. */
 function lengthOf(text: string): number {
-  // A character has at most three.
+  // A UTF-16 code unit encodes to at most three bytes.
   return text.length <= VALUE_BYTES_MAX / 3 ? text.length : utf8(text).length;
 }
 
-/** What JSON would leave out or make something else of. */
-function flawOf(value: unknown): string | undefined {
+/** Describes the first part of `value` that JSON serialization would drop or alter, if any. */
+function findNonJson(value: unknown): string | undefined {
   if (typeof value === "number") return Number.isFinite(value) ? undefined : String(value);
   if (typeof value !== "object") return JSON_TYPES.has(typeof value) ? undefined : typeof value;
-  // A date says itself what it is in JSON.
+  // Objects such as dates define their own JSON representation.
   if (value === null || "toJSON" in value) return undefined;
-  if (Array.isArray(value)) return flawIn(value);
+  if (Array.isArray(value)) return findFirstNonJson(value);
   const prototype: unknown = Object.getPrototypeOf(value);
   if (prototype !== null && Object.getPrototypeOf(prototype) !== null)
     return `a ${value.constructor.name}`;
-  return flawIn(Object.values(value).filter((field) => field !== undefined));
+  return findFirstNonJson(Object.values(value).filter((field) => field !== undefined));
 }
 
-/** Of the first value that has one. */
-function flawIn(values: readonly unknown[]): string | undefined {
+function findFirstNonJson(values: readonly unknown[]): string | undefined {
   for (const value of values) {
-    const flaw = flawOf(value);
-    if (flaw !== undefined) return flaw;
+    const nonJson = findNonJson(value);
+    if (nonJson !== undefined) return nonJson;
   }
   return undefined;
 }
 
 /**
- * @param key With the prefix of its collection.
- * @throws RangeError when it is too long, or no text.
+ * Validates a key, including its collection prefix.
+ *
+ * @throws InvalidValueError if it is too long or not valid Unicode.
  */
 export function checkKey(key: string): void {
   if (!key.isWellFormed())
-    throw new RangeError("cannot keep a value because its key must be valid Unicode");
+    throw new InvalidValueError("key must be valid Unicode, got a lone surrogate");
   if (key.length > KEY_LENGTH_MAX)
-    throw new RangeError(
-      `cannot keep a value because its key must have at most ${KEY_LENGTH_MAX} characters: got ${key.length}`,
+    throw new InvalidValueError(
+      `key must be at most ${KEY_LENGTH_MAX} characters, got ${key.length}`,
     );
 }
 
-/** `undefined` for what no member of ours can have written. */
+/** Decodes a stored value, or returns `undefined` if it is malformed. */
 export function decodeValue(value: KvValue): Value | undefined {
   if (typeof value !== "string") return new Uint8Array(value.subarray(1));
   try {
@@ -122,32 +125,31 @@ export function isEphemeral(value: KvValue): boolean {
   return typeof value === "string" ? value.startsWith(EPHEMERAL) : value[0] === 1;
 }
 
-/** Kinds of collections. */
+/** Key prefix for each kind of collection. */
 export const KIND = { map: "m", merged: "g", counter: "c", set: "s", log: "l" } as const;
 
 const SEPARATOR = "\0";
 
 /**
- * What all keys of a collection begin with.
+ * Returns the key prefix of a collection.
  *
- * @throws RangeError for a name with a character that separates names from keys.
+ * @throws InvalidValueError if `name` contains NUL, which separates names from keys.
  */
 export function prefixOf(kind: (typeof KIND)[keyof typeof KIND], name: string): string {
   if (!name.includes(SEPARATOR)) return `${kind}${name}${SEPARATOR}`;
-  throw new RangeError(
-    "cannot open a collection because its name must not contain the character 0",
-  );
+  throw new InvalidValueError("collection name must not contain a NUL character");
 }
 
-/** The prefix of the collection that a key is in. */
+/** Returns the collection prefix of a stored key. */
 export function collectionOf(key: string): string {
   return key.slice(0, key.indexOf(SEPARATOR) + 1);
 }
 
-/** A key as people read it: after the name of its collection, without the name of the life that has a share. */
+/** Formats a stored key for display as `collection/key`, without any generation suffix. */
 export function labelOf(key: string): string {
   const [collection = "", ...rest] = key.split(SEPARATOR);
-  const isShared = collection.startsWith(KIND.merged) || collection.startsWith(KIND.counter);
-  const parts = [collection.slice(1), ...(isShared ? rest.slice(0, -1) : rest)];
+  const hasGenerationSuffix =
+    collection.startsWith(KIND.merged) || collection.startsWith(KIND.counter);
+  const parts = [collection.slice(1), ...(hasGenerationSuffix ? rest.slice(0, -1) : rest)];
   return parts.filter((part) => part !== "").join("/");
 }

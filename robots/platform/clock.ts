@@ -1,16 +1,16 @@
 /**
- * The clock and timers of the runtime: pure rooms get them as arguments.
+ * The real clock and timers, for injection into I/O-free modules.
  *
  * @module
  */
-import type { Cancel, Environment } from "../engine/surroundings.ts";
+import type { Cancel, Environment } from "../engine/environment.ts";
 
-/** Milliseconds that never go back, on the scale of the Unix epoch. */
+/** Returns monotonic time in milliseconds since the Unix epoch. */
 export function monotonicNowMs(): number {
   return performance.timeOrigin + performance.now();
 }
 
-/** Calls `action` in `delayMs`, 24 days at most, and never at once. */
+/** Schedules `action` after `delayMs` (at most 24 days). Never calls it synchronously. */
 export function after(delayMs: number, action: () => void): Cancel {
   if (delayMs <= 0) {
     const immediate = setImmediate(action);
@@ -20,5 +20,5 @@ export function after(delayMs: number, action: () => void): Cancel {
   return () => clearTimeout(timer);
 }
 
-/** Time, chance and timers of this machine. */
+/** An environment backed by the system clock, `Math.random` and real timers. */
 export const REAL_TIME: Environment = { nowMs: monotonicNowMs, random: Math.random, after };

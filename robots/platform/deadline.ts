@@ -1,27 +1,27 @@
 /**
- * Promises that settle in time: a client may leave one pending for ever when its connection dies at
- * the wrong moment.
+ * Timeout, retry and polling helpers. A client library may leave a promise pending forever if its
+ * connection drops at the wrong moment.
  *
  * @module
  */
 
-/** Something took longer than its limit. It may still happen. */
+/** An operation timed out. It was not canceled and may still complete. */
 export class DeadlineExceeded extends Error {
   override readonly name = "DeadlineExceeded";
 
-  constructor(what: string, limitMs: number) {
-    super(`${what} took longer than ${limitMs} ms`);
+  constructor(operation: string, limitMs: number) {
+    super(`${operation} took longer than ${limitMs} ms`);
   }
 }
 
 /**
- * Settles as `work` does, or rejects after `limitMs`.
+ * Settles with the result of `work`.
  *
- * @throws DeadlineExceeded (as rejection).
+ * @throws DeadlineExceeded if `work` does not settle within `limitMs`.
  */
-export function withDeadline<T>(work: Promise<T>, limitMs: number, what: string): Promise<T> {
+export function withDeadline<T>(work: Promise<T>, limitMs: number, operation: string): Promise<T> {
   return new Promise((resolve, reject) => {
-    const timer = setTimeout(() => reject(new DeadlineExceeded(what, limitMs)), limitMs);
+    const timer = setTimeout(() => reject(new DeadlineExceeded(operation, limitMs)), limitMs);
     work.then(resolve, reject).finally(() => clearTimeout(timer));
   });
 }
@@ -35,13 +35,13 @@ export function sleep(delayMs: number): Promise<void> {
 const RETRY_MS = 100;
 
 /**
- * Repeats a failed attempt, because a medium may be away for some seconds.
+ * Retries `attempt` until it succeeds, to ride out brief outages.
  *
- * @param attempt Must be safe to repeat, because only its reply may have been lost.
- * @throws the error of the last attempt, once `forMs` have passed.
+ * @param attempt Must be idempotent, because it may have succeeded with only its reply lost.
+ * @throws The last attempt's error, once `timeoutMs` has elapsed.
  */
-export async function retryFor<T>(forMs: number, attempt: () => Promise<T>): Promise<T> {
-  const endMs = performance.now() + forMs;
+export async function retryFor<T>(timeoutMs: number, attempt: () => Promise<T>): Promise<T> {
+  const endMs = performance.now() + timeoutMs;
   for (;;) {
     try {
       return await attempt();
@@ -52,18 +52,20 @@ export async function retryFor<T>(forMs: number, attempt: () => Promise<T>): Pro
   }
 }
 
-const LOOK_MS = 50;
+const POLL_INTERVAL_MS = 50;
 
-/** Calls `look` until its result is `done` or `forMs` have passed; returns the last result. */
-export async function lookUntil<T>(
-  forMs: number,
-  look: () => Promise<T>,
-  done: (seen: T) => boolean,
+/**
+ * Calls `poll` until its result satisfies `done` or `timeoutMs` elapses. Returns the last result.
+ */
+export async function pollUntil<T>(
+  timeoutMs: number,
+  poll: () => Promise<T>,
+  done: (result: T) => boolean,
 ): Promise<T> {
-  const endMs = performance.now() + forMs;
+  const endMs = performance.now() + timeoutMs;
   for (;;) {
-    const seen = await look();
-    if (done(seen) || performance.now() > endMs) return seen;
-    await sleep(LOOK_MS);
+    const result = await poll();
+    if (done(result) || performance.now() > endMs) return result;
+    await sleep(POLL_INTERVAL_MS);
   }
 }

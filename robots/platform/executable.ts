@@ -1,5 +1,5 @@
 /**
- * Programs that can be executed here.
+ * Locates executables.
  *
  * @module
  */
@@ -15,7 +15,7 @@ export function isExecutable(path: string): boolean {
   }
 }
 
-/** The path of the first program called `name` on `env.PATH`, if there is one. */
+/** Returns the path of the first executable called `name` on `env.PATH`, if any. */
 export function findOnPath(name: string, env: NodeJS.ProcessEnv): string | undefined {
   const directories = (env["PATH"] ?? "").split(delimiter).filter((directory) => directory !== "");
   return directories.map((directory) => join(directory, name)).find(isExecutable);

@@ -1,5 +1,5 @@
 /**
- * Imports a user's module, and explains in one line why it cannot be imported.
+ * Imports a user-supplied module and reports failures as one-line messages.
  *
  * @module
  */
@@ -8,34 +8,34 @@ import { basename, resolve } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 
 export type ImportedDefault =
-  /** `undefined`: there is no default export. */
+  /** `value` is `undefined` if the module has no default export. */
   | { readonly ok: true; readonly value: unknown }
-  /** One line, and the cause for a stack trace. */
+  /** `problem` is a one-line message; `cause` is the original error. */
   | { readonly ok: false; readonly problem: string; readonly cause?: unknown };
 
-/** Imports the module at `path`, seen from the working directory, for its default export. */
+/** Imports the default export of the module at `path`, relative to the working directory. */
 export async function importDefault(path: string): Promise<ImportedDefault> {
   const file = resolve(path);
   const found = await stat(file).catch(() => undefined);
-  if (found === undefined) return { ok: false, problem: "there is no such file" };
-  if (!found.isFile()) return { ok: false, problem: "it must be a file" };
+  if (found === undefined) return { ok: false, problem: "no such file" };
+  if (!found.isFile()) return { ok: false, problem: "not a file" };
   try {
     const { default: value } = (await import(pathToFileURL(file).href)) as { default?: unknown };
     return { ok: true, value };
   } catch (error) {
-    return { ok: false, problem: `it cannot be imported: ${inOneLine(error)}`, cause: error };
+    return { ok: false, problem: `import failed: ${summarizeError(error)}`, cause: error };
   }
 }
 
-function inOneLine(error: unknown): string {
+function summarizeError(error: unknown): string {
   if (!(error instanceof Error)) return String(error).split("\n", 1)[0]!;
   const [first = ""] = error.message.split("\n", 1);
-  const place = placeIn(error.stack ?? "");
-  return `${error.name}: ${first}${place === undefined ? "" : ` (${place})`}`;
+  const location = findLocation(error.stack ?? "");
+  return `${error.name}: ${first}${location === undefined ? "" : ` (${location})`}`;
 }
 
-/** The first file that a stack names and its line. Of bad syntax the first line of the stack does. */
-function placeIn(stack: string): string | undefined {
+/** Returns the first `file:line` in a stack trace. Syntax errors have it on the first line. */
+function findLocation(stack: string): string | undefined {
   for (const [, file = "", line] of stack.matchAll(/(?:^|[( ])(file:\/\/\S+?|\/\S+?):(\d+)/gm)) {
     const path = file.startsWith("file:") ? fileURLToPath(file) : file;
     return path === import.meta.filename ? undefined : `${basename(path)}:${line}`;

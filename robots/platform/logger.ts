@@ -1,6 +1,6 @@
 /**
- * Logs: JSON lines on stderr, a constant event name plus fields. Synchronous, so that the last words
- * of a process that dies arrive.
+ * Structured logging to stderr: one JSON line with a constant event name and fields. Writes are
+ * synchronous, so a crashing process does not lose its final lines.
  *
  * @module
  */
@@ -13,9 +13,9 @@ export const LOG_LEVELS = ["silent", "error", "warn", "info", "debug", "trace"] 
 export type LogLevel = (typeof LOG_LEVELS)[number];
 
 /**
- * Makes a logger; `fields` stand in each of its lines.
+ * Creates a logger that includes `fields` in every line.
  *
- * @param out Where the lines go. @default stderr
+ * @param out Destination stream. Defaults to stderr.
  */
 export function makeLogger(
   level: LogLevel,
@@ -30,7 +30,7 @@ export function makeLogger(
 
 function stderr(): DestinationStream {
   const stream = destination({ dest: 2, sync: true });
-  // A closed pipe must not end a robot: it only loses its voice.
+  // Ignore write errors: a closed stderr pipe must not crash the robot.
   stream.on("error", () => {});
   return stream;
 }

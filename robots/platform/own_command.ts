@@ -1,13 +1,16 @@
 /**
- * What the user types to call hearsay.
+ * Detects how the user invoked hearsay.
  *
  * @module
  */
 
-/** What npm calls the scripts that lead here. */
+/** Names of the npm scripts that run the CLI. */
 const SCRIPTS = new Set(["hearsay", "start", "glomers"]);
 
-/** Begins commands that are suggested, so that they can be pasted: `npx hearsay` for who called it so. */
+/**
+ * Returns the prefix for suggested commands, such as `npx hearsay`, so that they can be pasted as
+ * is.
+ */
 export function ownCommand(env: NodeJS.ProcessEnv = process.env): string {
   const script = env["npm_lifecycle_event"] ?? "";
   if (script === "npx") return "npx hearsay";

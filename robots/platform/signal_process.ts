@@ -1,5 +1,5 @@
 /**
- * Signals to processes that may have ended already.
+ * Sends signals to processes that may have already exited.
  *
  * @module
  */
@@ -9,6 +9,6 @@ export function signalProcess(pid: number, signal: NodeJS.Signals): void {
   try {
     process.kill(pid, signal);
   } catch {
-    // It has ended.
+    // The process has already exited.
   }
 }

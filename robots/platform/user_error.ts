@@ -1,18 +1,19 @@
 /**
- * The error that is meant for the person at the keyboard.
+ * Errors reported directly to the CLI user.
  *
  * @module
  */
 
-/** 1: it failed, 2: wrong usage. */
+/** Process exit code: 1 for a failure, 2 for a usage error. */
 export type UserExitCode = 1 | 2;
 
 /**
- * Its message is one clear line: what is wrong and what to do. It is shown without a stack, so
- * neither the message nor the cause may contain a secret.
+ * An error whose one-line message explains the problem and how to fix it. The CLI prints it without
+ * a stack trace. Neither the message nor the cause may contain secrets.
  */
 export class UserError extends Error {
-  override readonly name = "UserError";
+  override readonly name: string = "UserError";
+  /** Exit code that the CLI uses for this error. */
   readonly exitCode: UserExitCode;
 
   constructor(message: string, exitCode: UserExitCode = 1) {

@@ -1,5 +1,5 @@
 /**
- * The version of this program, as package.json has it.
+ * The package version. Must match package.json.
  *
  * @module
  */

@@ -1,14 +1,15 @@
 /**
- * The disk of a node in memory, kept by an owner that outlives the node: a host in virtual time has
- * one for each node of a run. A node without any other storage gets one that ends with it.
+ * An in-memory disk. A simulation host keeps one per node, so the data survives simulated restarts.
+ * Nodes without other storage get one that is lost on exit.
  *
  * @module
  */
+import { InvalidValueError } from "../errors.ts";
 import { utf8 } from "../crdt/bytes.ts";
 import { stringifyJson } from "../engine/json.ts";
 import type { Disk, DiskRecord } from "./disk_contract.ts";
 
-/** Names are names of files, too: on every file system, and none that means another folder. */
+/** Names become file names, so they must be portable and must not allow path traversal. */
 const NAME = /^[a-z0-9][a-z0-9_-]{0,63}$/;
 
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
@@ -35,13 +36,11 @@ export class MemoryDisk implements Disk {
   }
 }
 
-/** @throws RangeError when it cannot be the name of a file. */
+/** Returns `name` unchanged. @throws InvalidValueError if it is not a valid file name. */
 export function checkName(name: string): string {
   if (NAME.test(name)) return name;
-  const rule = "1 to 64 of a-z, 0-9, _ and -, beginning with a letter or digit";
-  throw new RangeError(
-    `cannot use the disk because a name must be ${rule}: got ${stringifyJson(name)}`,
-  );
+  const rule = "1 to 64 characters from a-z, 0-9, _ and -, starting with a letter or digit";
+  throw new InvalidValueError(`file name must be ${rule}, got ${stringifyJson(name)}`);
 }
 
 export function asBytes(record: DiskRecord): Uint8Array {

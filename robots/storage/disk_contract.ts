@@ -1,26 +1,30 @@
 /**
- * What a node can keep beyond its own end. In memory: disk.ts; as files: file_disk.ts.
+ * The interface to a node's persistent storage. Implemented by disk.ts (memory) and file_disk.ts.
  *
  * @module
  */
 
 /**
- * Storage that survives a kill of its node: lists of records by name. Names are of a-z, 0-9, _ and -.
- * Each change is complete and durable when its call returns, so a node writes a promise before it
- * answers.
+ * Storage that survives restarts, organized as named lists of records. Each change is atomic and
+ * durable when the call returns, so a node can persist a decision before it responds.
  *
- * It lasts as long as a run of `hearsay test`, or as the folder that `HEARSAY_DISK` names.
- * Otherwise, as under Maelstrom, it is memory and ends with the node.
+ * Data lasts for one `hearsay test` run, or as long as the directory in `HEARSAY_DISK` exists.
+ * Otherwise, for example under Maelstrom, it is held in memory and lost on exit.
+ *
+ * Names are 1 to 64 characters from a-z, 0-9, _ and -. Methods throw `InvalidValueError` for an
+ * invalid name, `StorageUnavailableError` on I/O failure and `StorageCorruptError` for a corrupt
+ * file.
  */
 export interface Disk {
-  /** Adds records: after a kill in the middle either all or none of them are there. */
+  /** Appends records atomically: after a crash, either all or none of them are present. */
   append(name: string, ...records: readonly DiskRecord[]): void;
-  /** Replaces all records: after a kill in the middle they are the old ones or the new ones. */
+  /** Replaces all records atomically: after a crash, either the old or the new list is present. */
   write(name: string, records: Iterable<DiskRecord>): void;
-  /** All records in order. They are read in parts, so a list may be large. */
+  /** Iterates over all records in order. They are read in chunks, so the list may be large. */
   records(name: string): Iterable<Uint8Array>;
-  /** The same as texts. */
+  /** Iterates over all records in order, decoded as UTF-8 strings. */
   texts(name: string): Iterable<string>;
 }
 
+/** A record to store. Strings are encoded as UTF-8. */
 export type DiskRecord = string | Uint8Array;

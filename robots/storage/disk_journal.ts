@@ -1,6 +1,6 @@
 /**
- * A journal on the disk of a node. The disk is synchronous, so it is not necessary to wait for the
- * promises, and simulated worlds can use it.
+ * A journal backed by a node's `Disk`. All operations complete synchronously, so the simulator can
+ * use it without awaiting the promises.
  *
  * @module
  */
@@ -11,12 +11,12 @@ export class DiskJournal implements Journal {
   readonly #disk: Disk;
   readonly #name: string;
   readonly #isBuffered: boolean;
-  #waiting: Uint8Array[] = [];
+  #buffered: Uint8Array[] = [];
 
   /**
-   * @param isBuffered Whether `append` only buffers records, and `flush` writes them before it returns.
-   * Then a kill loses those that were not flushed, as is possible with a file. Otherwise `append` writes
-   * them, and throws when the disk fails. @default false
+   * @param isBuffered If true, `append` buffers records until `flush`, so a crash loses unflushed
+   *   records as it can with a real file. If false (the default), `append` writes immediately and
+   *   throws if the disk fails.
    */
   constructor(disk: Disk, name: string, isBuffered = false) {
     this.#disk = disk;
@@ -29,18 +29,18 @@ export class DiskJournal implements Journal {
   }
 
   append(record: Uint8Array): void {
-    if (this.#isBuffered) this.#waiting.push(record);
+    if (this.#isBuffered) this.#buffered.push(record);
     else this.#disk.append(this.#name, record);
   }
 
   async flush(): Promise<void> {
-    const waiting = this.#waiting;
-    this.#waiting = [];
-    if (waiting.length > 0) this.#disk.append(this.#name, ...waiting);
+    const buffered = this.#buffered;
+    this.#buffered = [];
+    if (buffered.length > 0) this.#disk.append(this.#name, ...buffered);
   }
 
   async snapshot(records: Iterable<Uint8Array>): Promise<void> {
-    this.#waiting = [];
+    this.#buffered = [];
     this.#disk.write(this.#name, records);
   }
 

@@ -1,6 +1,6 @@
 /**
- * The disk of a node as journals (record_file.ts) in one folder. Each change is synced before the
- * call returns, so that it survives a power failure, too. Only one process may use a folder.
+ * A `Disk` backed by journal files (record_file.ts) in one directory. Every change is fsynced
+ * before the call returns, so it survives a power failure. Only one process may use a directory.
  *
  * @module
  */
@@ -18,29 +18,30 @@ import { join } from "node:path";
 import { UserError } from "../platform/user_error.ts";
 import { asTexts, checkName } from "./disk.ts";
 import type { Disk, DiskRecord } from "./disk_contract.ts";
-import { makeDirectories } from "./make_folders.ts";
+import { StorageUnavailableError } from "./errors.ts";
+import { makeDirectories } from "./make_directories.ts";
 import { bodyOf, fileOf, frameOf, RecordFile, trailerOf } from "./record_file.ts";
 
 /**
- * The environment variable with the folder of a node. `hearsay test` sets it for each node of a run
- * and removes the folder at the end.
+ * Environment variable that holds a node's data directory. `hearsay test` sets it for each node and
+ * removes the directory after the run.
  */
 export const DISK_VARIABLE = "HEARSAY_DISK";
 
-/** Readable only by its owner, because it is among the temporary files of all users. */
+/** Owner-only access, because the directory is usually in the shared temporary directory. */
 const DIRECTORY_MODE = 0o700;
 
-/** A file to which frames are appended, and the end of the last one. */
-interface Opened {
+/** A file open for appending, and the offset at which its last frame ends. */
+interface OpenFile {
   readonly file: number;
   end: number;
 }
 
 export class FileDisk implements Disk {
   readonly #directory: string;
-  readonly #open = new Map<string, Opened>();
+  readonly #open = new Map<string, OpenFile>();
 
-  /** @param folder It is made when something is written. */
+  /** @param directory Created on the first write. */
   constructor(directory: string) {
     this.#directory = directory;
   }
@@ -56,20 +57,20 @@ export class FileDisk implements Disk {
     });
   }
 
-  /** A new file takes the place of the old one in one step. */
+  /** Writes a temporary file and atomically renames it over the old one. */
   write(name: string, records: Iterable<DiskRecord>): void {
     this.#change(name, (path) => {
       makeDirectories(this.#directory, DIRECTORY_MODE);
       this.#close(name);
-      const fresh = `${path}.new`;
-      const file = openSync(fresh, "w");
+      const temporary = `${path}.new`;
+      const file = openSync(temporary, "w");
       try {
-        for (const piece of fileOf(records)) appendFileSync(file, piece);
+        for (const chunk of fileOf(records)) appendFileSync(file, chunk);
         fsyncSync(file);
       } finally {
         closeSync(file);
       }
-      renameSync(fresh, path);
+      renameSync(temporary, path);
       this.#syncDirectory();
     });
   }
@@ -81,7 +82,8 @@ export class FileDisk implements Disk {
       file = openSync(path, "r");
       yield* new RecordFile(path, file).records();
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw inWords(error, "read", path);
+      if ((error as NodeJS.ErrnoException).code !== "ENOENT")
+        throw toStorageError(error, "read", path);
     } finally {
       if (file !== undefined) closeSync(file);
     }
@@ -91,7 +93,7 @@ export class FileDisk implements Disk {
     return asTexts(this.records(name));
   }
 
-  /** Closes its files. It can still be used. */
+  /** Closes all open files. They are reopened if the disk is used again. */
   close(): void {
     for (const [name, { file, end }] of this.#open) {
       try {
@@ -104,18 +106,18 @@ export class FileDisk implements Disk {
     }
   }
 
-  #change(name: string, act: (path: string) => void): void {
+  #change(name: string, action: (path: string) => void): void {
     const path = this.#pathOf(name);
     try {
-      act(path);
+      action(path);
     } catch (error) {
-      // Opening it again cuts off a frame that was written in part.
+      // Reopening the file truncates any partially written frame.
       this.#close(name);
-      throw inWords(error, "write", path);
+      throw toStorageError(error, "write", path);
     }
   }
 
-  #openAtEnd(name: string, path: string): Opened {
+  #openAtEnd(name: string, path: string): OpenFile {
     if (!existsSync(path)) this.write(name, []);
     const opened = { file: openSync(path, "a+"), end: 0 };
     this.#open.set(name, opened);
@@ -131,7 +133,7 @@ export class FileDisk implements Disk {
     closeSync(opened.file);
   }
 
-  /** A name is lasting only when its folder is. Windows has no such call and needs none. */
+  /** Syncs the directory to make a rename durable. Windows neither supports nor needs this. */
   #syncDirectory(): void {
     if (process.platform === "win32") return;
     const directory = openSync(this.#directory, "r");
@@ -147,9 +149,9 @@ export class FileDisk implements Disk {
   }
 }
 
-/** A failure of the system as one line. This is a problem of the machine, so there is no stack. */
-function inWords(error: unknown, verb: "read" | "write", path: string): unknown {
-  if (!(error instanceof Error) || !("code" in error)) return error;
-  const rule = `the folder of ${DISK_VARIABLE} must be this node's to read and write`;
-  return new UserError(`cannot ${verb} ${path} because ${rule}: ${error.message}`);
+/** Wraps a system error so that it is printed as one line without a stack trace. */
+function toStorageError(error: unknown, verb: "read" | "write", path: string): unknown {
+  if (error instanceof UserError || !(error instanceof Error) || !("code" in error)) return error;
+  const rule = `${DISK_VARIABLE} must be a readable and writable directory`;
+  return new StorageUnavailableError(`cannot ${verb} ${path}: ${error.message} (${rule})`);
 }

@@ -1,9 +1,9 @@
 /**
- * A journal: a list of records that survives its process. This one is a file; disk_journal.ts keeps
- * one on the disk of a node, which may be simulated.
+ * A durable, append-only list of records in a file. See disk_journal.ts for a variant backed by a
+ * node's `Disk`, which may be simulated.
  *
- * Records that are appended during a write are written together, with one fsync (DeWitt et al.
- * 1984, "Implementation Techniques for Main Memory Database Systems": group commit).
+ * Records appended during a write share the next fsync (group commit: DeWitt et al. 1984,
+ * "Implementation Techniques for Main Memory Database Systems").
  *
  * @module
  */
@@ -12,8 +12,9 @@ import { type FileHandle, open, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { ByteWriter } from "../crdt/bytes.ts";
 import { UserError } from "../platform/user_error.ts";
-import { lockDirectory } from "./folder_lock.ts";
-import { makeDirectories } from "./make_folders.ts";
+import { lockDirectory } from "./directory_lock.ts";
+import { StorageUnavailableError } from "./errors.ts";
+import { makeDirectories } from "./make_directories.ts";
 import {
   fileOf,
   FRAME_BYTES,
@@ -26,52 +27,50 @@ import { syncDirectory } from "./write_atomically.ts";
 
 export interface Journal {
   /**
-   * The records of earlier processes: those of the last snapshot, then those after it. Read them
-   * once, before the first append. They are views of large buffers: copy those that you keep.
+   * The stored records: the last snapshot, followed by later appends. Read them once, before the
+   * first append. They are views into large buffers, so copy any that you retain.
    */
   readonly records: Iterable<Uint8Array>;
-  /**
-   * Adds a record and begins to write it. Until it is written it takes memory, so a fast writer must
-   * flush regularly.
-   */
+  /** Queues a record for writing. The queue is unbounded, so a fast writer must flush regularly. */
   append(record: Uint8Array): void;
   /**
-   * Resolves when all records appended before are durable. After a failure it rejects until a snapshot
-   * has replaced all records, and those since the last success may be lost.
+   * Resolves once all previously appended records are durable. After a write failure it rejects
+   * until a snapshot succeeds, and records since the last successful flush may be lost.
    */
   flush(): Promise<void>;
   /**
-   * Replaces all records appended before by these, atomically. Records may be appended meanwhile.
-   * `records` is read in parts, so it must stay the same unless the order of records is irrelevant.
-   * A call during another snapshot only waits for that one. If a snapshot fails because the disk is
-   * full, the journal is unchanged. One that succeeds mends a journal that had failed.
+   * Atomically replaces all previously appended records. Appends may continue in the meantime.
+   * `records` is consumed incrementally, so it must not change unless record order is irrelevant.
+   * If a snapshot is already running, this only waits for it. A snapshot that fails on a full disk
+   * leaves the journal unchanged; a successful one repairs a failed journal.
    */
   snapshot(records: Iterable<Uint8Array>): Promise<void>;
   /** Flushes and closes the journal. */
   close(): Promise<void>;
 }
 
-/** Readable only by its owner. */
+/** Owner-only permissions. */
 const DIRECTORY_MODE = 0o700;
 const FILE_MODE = 0o600;
 
 /**
- * Opens the journal `name` in `folder`, and creates them if necessary. Only one process may use a
- * folder.
+ * Opens the journal `name` in `directory`, creating both if necessary, and locks the directory.
  *
- * @param name Of a-z, 0-9, _ and -.
- * @throws UserError when the folder is not writable or in use, or the journal is damaged.
+ * @param name File name made of a-z, 0-9, _ and -.
+ * @throws StorageLockedError if the directory is already in use.
+ * @throws StorageCorruptError if the journal is corrupt.
+ * @throws StorageUnavailableError if the directory is not writable.
  *
  * @example
  * ```ts
  * import { mkdtempSync } from "node:fs";
  * import { openJournal } from "./journal.ts";
- * const folder = mkdtempSync("/tmp/journal-");
- * const first = await openJournal(folder);
+ * const directory = mkdtempSync("/tmp/journal-");
+ * const first = await openJournal(directory);
  * first.append(new TextEncoder().encode("hello"));
  * await first.flush(); // Now it survives a kill.
  * await first.close();
- * const second = await openJournal(folder);
+ * const second = await openJournal(directory);
  * for (const record of second.records) console.log(new TextDecoder().decode(record)); // hello
  * await second.close();
  * ```
@@ -87,13 +86,11 @@ export async function openJournal(directory: string, name = "journal"): Promise<
     lock?.[Symbol.dispose]();
     if (error instanceof UserError) throw error;
     const reason = error instanceof Error ? error.message : String(error);
-    throw new UserError(
-      `cannot use ${directory} because it must be a folder to write to: ${reason}`,
-    );
+    throw new StorageUnavailableError(`cannot use ${directory} as a data directory: ${reason}`);
   }
 }
 
-/** The same journal for somebody who has read its records. */
+/** Returns a view of `journal` with empty `records`, for a caller that has already loaded them. */
 export function withoutRecords(journal: Journal): Journal {
   return {
     records: [],
@@ -107,17 +104,17 @@ export function withoutRecords(journal: Journal): Journal {
 class FileJournal implements Journal {
   readonly #path: string;
   readonly #lock: Disposable;
-  #opened: Opened;
-  /** Records that wait for the current write. */
+  #opened: OpenFile;
+  /** Records queued behind the write in progress. */
   #batch: ByteWriter | undefined;
-  /** The last write. After a failure it and all later ones reject, until a snapshot succeeds. */
-  #last: Promise<void> = Promise.resolve();
+  /** The most recent write. After a failure, all writes reject until a snapshot succeeds. */
+  #lastWrite: Promise<void> = Promise.resolve();
   #isClosed = false;
   #snapshot: Promise<void> | undefined;
-  /** Bodies that were appended since the current snapshot began. */
-  #later: Uint8Array[] | undefined;
+  /** Frame bodies appended since the current snapshot started. */
+  #sinceSnapshot: Uint8Array[] | undefined;
 
-  constructor(path: string, opened: Opened, lock: Disposable) {
+  constructor(path: string, opened: OpenFile, lock: Disposable) {
     this.#path = path;
     this.#opened = opened;
     this.#lock = lock;
@@ -128,26 +125,28 @@ class FileJournal implements Journal {
   }
 
   append(record: Uint8Array): void {
-    this.#batch ??= this.#begin();
+    this.#batch ??= this.#startBatch();
     this.#batch.bytes(record);
     if (this.#batch.length >= FRAME_BYTES) this.#batch = undefined;
   }
 
   flush(): Promise<void> {
-    return this.#last;
+    return this.#lastWrite;
   }
 
   snapshot(records: Iterable<Uint8Array>): Promise<void> {
-    if (this.#isClosed) return this.#last;
-    this.#snapshot ??= handled(this.#replace(records));
+    if (this.#isClosed) return this.#lastWrite;
+    this.#snapshot ??= markHandled(this.#replace(records));
     return this.#snapshot;
   }
 
   async close(): Promise<void> {
     await this.#snapshot?.catch(() => {});
-    const last = this.#last;
+    const last = this.#lastWrite;
     this.#isClosed = true;
-    this.#last = handled(Promise.reject(new Error(`cannot write ${this.#path}: it is closed`)));
+    this.#lastWrite = markHandled(
+      Promise.reject(new Error(`cannot write ${this.#path}: the journal is closed`)),
+    );
     try {
       await last;
       // All records are durable, so a full disk must not fail the close.
@@ -159,20 +158,20 @@ class FileJournal implements Journal {
   }
 
   /** Starts a batch that is written after all previous writes. */
-  #begin(): ByteWriter {
+  #startBatch(): ByteWriter {
     const batch = new ByteWriter();
-    const later = this.#later;
+    const sinceSnapshot = this.#sinceSnapshot;
     const end = (): Uint8Array => {
       if (this.#batch === batch) this.#batch = undefined;
       const body = batch.finish();
-      later?.push(body);
+      sinceSnapshot?.push(body);
       return body;
     };
-    this.#last = handled(
-      this.#last.then(
+    this.#lastWrite = markHandled(
+      this.#lastWrite.then(
         () => writeFrame(this.#opened, end()),
         (error: unknown) => {
-          // A snapshot may still save it.
+          // Finish the batch anyway, because a running snapshot may still persist it.
           end();
           throw error;
         },
@@ -183,45 +182,45 @@ class FileJournal implements Journal {
 
   async #replace(records: Iterable<Uint8Array>): Promise<void> {
     this.#batch = undefined;
-    const later: Uint8Array[] = [];
-    this.#later = later;
+    const sinceSnapshot: Uint8Array[] = [];
+    this.#sinceSnapshot = sinceSnapshot;
     try {
-      const fresh = await writeBeside(this.#path, records);
-      const takeOver = async (): Promise<void> => {
-        if (later.length > 0) await writeFrame(fresh, Buffer.concat(later));
+      const fresh = await writeTemporary(this.#path, records);
+      const swapFiles = async (): Promise<void> => {
+        if (sinceSnapshot.length > 0) await writeFrame(fresh, Buffer.concat(sinceSnapshot));
         await this.#opened.file.close();
         this.#opened = fresh;
-        await takePlace(this.#path);
+        await commitTemporary(this.#path);
       };
-      // Whether or not the records before could be written: all are in the snapshot.
-      const replaced = this.#last.then(takeOver, takeOver);
-      this.#last = handled(replaced);
+      // Proceed even if earlier writes failed, because the snapshot covers their records.
+      const replaced = this.#lastWrite.then(swapFiles, swapFiles);
+      this.#lastWrite = markHandled(replaced);
       await replaced.catch(async (error: unknown) => {
         await fresh.file.close();
         throw error;
       });
     } finally {
       this.#snapshot = undefined;
-      this.#later = undefined;
+      this.#sinceSnapshot = undefined;
     }
   }
 }
 
-/** An open file, and the end of its last frame. */
-interface Opened {
+/** An open file, and the offset at which its last frame ends. */
+interface OpenFile {
   readonly file: FileHandle;
   end: number;
   hasTrailer: boolean;
 }
 
-async function openFile(path: string): Promise<Opened> {
+async function openFile(path: string): Promise<OpenFile> {
   if (!existsSync(path)) {
-    const fresh = await writeBeside(path, []);
-    await takePlace(path);
+    const fresh = await writeTemporary(path, []);
+    await commitTemporary(path);
     return fresh;
   }
-  // An interrupted snapshot.
-  await rm(besides(path), { force: true });
+  // Remove the temporary file of an interrupted snapshot.
+  await rm(temporaryPath(path), { force: true });
   const file = await open(path, "a+");
   try {
     const reader = new RecordFile(path, file.fd);
@@ -237,54 +236,55 @@ async function openFile(path: string): Promise<Opened> {
   }
 }
 
-async function writeFrame(opened: Opened, body: Uint8Array): Promise<void> {
+async function writeFrame(opened: OpenFile, body: Uint8Array): Promise<void> {
   const frame = frameOf(body, opened.end);
   if (opened.hasTrailer) await opened.file.truncate(opened.end);
   opened.hasTrailer = false;
   await opened.file.appendFile(frame);
   await opened.file.datasync();
-  // Somebody has removed it, maybe with its folder: nobody could read this again.
-  if (fstatSync(opened.file.fd).nlink === 0) throw new Error("the file of the journal was removed");
+  // Writes to an unlinked file succeed, but could never be read back.
+  if (fstatSync(opened.file.fd).nlink === 0)
+    throw new StorageUnavailableError("cannot write journal: the file was removed");
   opened.end += frame.length;
 }
 
-async function writeTrailer({ file, end, hasTrailer }: Opened): Promise<void> {
+async function writeTrailer({ file, end, hasTrailer }: OpenFile): Promise<void> {
   if (hasTrailer) return;
   await file.appendFile(trailerOf(end));
   await file.datasync();
 }
 
-/** Writes a new file, which then has to take the place of the journal. */
-async function writeBeside(path: string, records: Iterable<Uint8Array>): Promise<Opened> {
-  await rm(besides(path), { force: true });
+/** Writes `records` to a temporary file, which the caller then renames over the journal. */
+async function writeTemporary(path: string, records: Iterable<Uint8Array>): Promise<OpenFile> {
+  await rm(temporaryPath(path), { force: true });
   // Append mode avoids a gap after the trailer is truncated.
-  const file = await open(besides(path), "a+", FILE_MODE);
+  const file = await open(temporaryPath(path), "a+", FILE_MODE);
   try {
     let end = 0;
-    for (const piece of fileOf(records)) {
-      await file.appendFile(piece);
-      end += piece.length;
+    for (const chunk of fileOf(records)) {
+      await file.appendFile(chunk);
+      end += chunk.length;
     }
     await file.datasync();
     return { file, end: end - TRAILER_BYTES, hasTrailer: true };
   } catch (error) {
     await file.close();
-    await rm(besides(path), { force: true });
+    await rm(temporaryPath(path), { force: true });
     throw error;
   }
 }
 
-async function takePlace(path: string): Promise<void> {
-  await rename(besides(path), path);
+async function commitTemporary(path: string): Promise<void> {
+  await rename(temporaryPath(path), path);
   await syncDirectory(dirname(path));
 }
 
-function besides(path: string): string {
+function temporaryPath(path: string): string {
   return `${path}.new`;
 }
 
 /** Prevents an unhandled rejection when the caller does not wait for the promise. */
-function handled<T>(promise: Promise<T>): Promise<T> {
+function markHandled<T>(promise: Promise<T>): Promise<T> {
   promise.catch(() => {});
   return promise;
 }

@@ -1,20 +1,20 @@
 /**
- * The file format of journals, and a reader that holds only a part of a file in memory.
+ * The journal file format, and a streaming reader for it.
  *
  * ```text
  * file     "hearsay1", frames, optional trailer
- * frame    length of the body and its checksum, 4 bytes each, then the body
- * body     records, each after its length
- * trailer  4 zero bytes, then a checksum of its position
+ * frame    body length (4 bytes), checksum (4 bytes), body
+ * body     length-prefixed records
+ * trailer  4 zero bytes, then a checksum of its offset
  * ```
  *
- * Each frame is synced before the next one is written. So a crash can damage only the last frame,
- * which is then cut off. Damage before a valid frame is an error, because the lost records were
- * durable. The checksum covers the position of the frame, so that a record that contains a journal
- * is not mistaken for frames.
+ * Each frame is synced before the next is written, so a crash can tear only the last frame, which
+ * recovery truncates. Corruption before a valid frame is an error, because the lost records were
+ * durable. The checksum covers the frame's offset, so a record that contains a journal is not
+ * mistaken for frames.
  *
  * A snapshot or a clean close ends the file with a trailer. It proves that the last frame was
- * complete, so corruption of that frame is an error, too. The next append removes the trailer,
+ * complete, so corruption of that frame is also an error. The next append removes the trailer,
  * because earlier versions tolerate it only at the end, as a torn tail.
  *
  * @module
@@ -22,7 +22,7 @@
 import { fstatSync, readSync } from "node:fs";
 import { crc32 } from "node:zlib";
 import { ByteReader, ByteWriter } from "../crdt/bytes.ts";
-import { UserError } from "../platform/user_error.ts";
+import { StorageCorruptError } from "./errors.ts";
 import { asBytes } from "./disk.ts";
 import type { DiskRecord } from "./disk_contract.ts";
 
@@ -32,13 +32,15 @@ const HEADER_BYTES = 8;
 
 export const TRAILER_BYTES = 8;
 
-/** Frames of several records end at this size, which limits memory and the search for damage. */
+/**
+ * Size at which a new frame is started. Bounds memory use and the cost of scanning for corruption.
+ */
 export const FRAME_BYTES = 2 ** 20;
 
-/** The size of a read, unless a frame is larger. */
-const PIECE_BYTES = 2 ** 18;
+/** Read size in bytes. Larger frames are read in one piece. */
+const CHUNK_BYTES = 2 ** 18;
 
-/** Encodes a frame for the position `at` of a file. */
+/** Encodes a frame to be written at file offset `at`. */
 export function frameOf(body: Uint8Array, at: number): Uint8Array {
   const header = new ByteWriter(HEADER_BYTES).fixed(body.length).fixed(checksumOf(body, at));
   return Buffer.concat([header.finish(), body]);
@@ -56,7 +58,7 @@ export function bodyOf(records: Iterable<DiskRecord>): Uint8Array {
   return body.finish();
 }
 
-/** Encodes a whole file with its trailer, in parts. */
+/** Encodes a complete file, including the trailer, as a sequence of chunks. */
 export function* fileOf(records: Iterable<DiskRecord>): Generator<Uint8Array, void> {
   yield MAGIC;
   let at = MAGIC.length;
@@ -75,14 +77,14 @@ export function* fileOf(records: Iterable<DiskRecord>): Generator<Uint8Array, vo
   yield trailerOf(at);
 }
 
-/** Reads an open file up to its present end. */
+/** Reads an open journal file, up to the size it had when the reader was created. */
 export class RecordFile {
   readonly #path: string;
   readonly #file: number;
   readonly #size: number;
-  /** The result of the last read, and its position. */
-  #piece = Buffer.alloc(0);
-  #from = 0;
+  /** The most recently read chunk and its file offset. */
+  #chunk = Buffer.alloc(0);
+  #chunkOffset = 0;
 
   constructor(path: string, file: number) {
     this.#path = path;
@@ -91,18 +93,22 @@ export class RecordFile {
   }
 
   /**
-   * All records. They are views of large buffers: copy those that you keep.
+   * Yields all records as views into large buffers; copy any that you retain.
    *
-   * @throws UserError when the file is damaged or no journal.
+   * @throws StorageCorruptError if the file is corrupt or not a journal.
    */
   *records(): Generator<Uint8Array, void> {
     for (const { body } of this.#frames()) {
       const reader = new ByteReader(body);
-      while (reader.left > 0) yield reader.bytes();
+      while (reader.remaining > 0) yield reader.bytes();
     }
   }
 
-  /** The end of the last valid frame. @throws UserError when the file is damaged or no journal. */
+  /**
+   * Returns the offset at which the last valid frame ends.
+   *
+   * @throws StorageCorruptError if the file is corrupt or not a journal.
+   */
   end(): number {
     let last = MAGIC.length;
     for (const { end } of this.#frames()) last = end;
@@ -116,7 +122,7 @@ export class RecordFile {
 
   *#frames(): Generator<{ readonly body: Buffer; readonly end: number }, void> {
     if (this.#size < MAGIC.length || !this.#view(0, MAGIC.length).equals(MAGIC))
-      throw new UserError(`cannot read ${this.#path} because it must be a journal: it is not`);
+      throw new StorageCorruptError(`cannot read ${this.#path}: not a journal file`);
     let at = MAGIC.length;
     for (let body = this.#bodyAt(at); body !== undefined; body = this.#bodyAt(at)) {
       at += HEADER_BYTES + body.length;
@@ -124,10 +130,10 @@ export class RecordFile {
     }
     for (let next = at + 1; next < this.#size; next++)
       if (this.#bodyAt(next) !== undefined || this.hasTrailerAt(next))
-        throw new UserError(`cannot read ${this.#path} because it is damaged at byte ${at}`);
+        throw new StorageCorruptError(`cannot read ${this.#path}: corrupt at byte ${at}`);
   }
 
-  /** The body of the frame at this position; undefined when it is not valid. */
+  /** Returns the body of the frame at offset `at`, or `undefined` if the frame is invalid. */
   #bodyAt(at: number): Buffer | undefined {
     const start = at + HEADER_BYTES;
     if (start >= this.#size) return undefined;
@@ -140,17 +146,20 @@ export class RecordFile {
   }
 
   #view(at: number, length: number): Buffer {
-    if (at < this.#from || at + length > this.#from + this.#piece.length) {
-      const piece = Buffer.allocUnsafe(Math.min(Math.max(length, PIECE_BYTES), this.#size - at));
-      for (let read = 0; read < piece.length;) {
-        const more = readSync(this.#file, piece, read, piece.length - read, at + read);
-        if (more === 0) throw new UserError(`cannot read ${this.#path} because it became shorter`);
-        read += more;
+    if (at < this.#chunkOffset || at + length > this.#chunkOffset + this.#chunk.length) {
+      const chunk = Buffer.allocUnsafe(Math.min(Math.max(length, CHUNK_BYTES), this.#size - at));
+      for (let read = 0; read < chunk.length;) {
+        const bytesRead = readSync(this.#file, chunk, read, chunk.length - read, at + read);
+        if (bytesRead === 0)
+          throw new StorageCorruptError(
+            `cannot read ${this.#path}: file was truncated while being read`,
+          );
+        read += bytesRead;
       }
-      this.#piece = piece;
-      this.#from = at;
+      this.#chunk = chunk;
+      this.#chunkOffset = at;
     }
-    return this.#piece.subarray(at - this.#from, at - this.#from + length);
+    return this.#chunk.subarray(at - this.#chunkOffset, at - this.#chunkOffset + length);
   }
 }
 

@@ -1,5 +1,5 @@
 /**
- * A file that is whole or not there, whatever happens to its writer.
+ * Crash-safe atomic file writes.
  *
  * @module
  */
@@ -14,33 +14,32 @@ export function sha256(bytes: Uint8Array): string {
 }
 
 /**
- * Writes a file so that it is either whole or not there: temporary file, fsync, rename, fsync of the
- * folder. What an earlier life of the same `writer` left half-written is removed. A file that is
- * there already with the same bytes is left alone.
+ * Writes a file atomically: write a temporary file, fsync it, rename it, then fsync the directory.
+ * Removes temporary files left by a previous process of the same `writer`. Does nothing if the file
+ * already has the same content.
  *
- * @param stillMay Asked just before the file takes its place; if not, nothing is left of it.
- * @param halfway Called when half of the bytes stand in the temporary file, which stays as it is if
- *   the process ends there.
- * @returns Whether the file stands there.
- * @throws Error of node:fs when the folder cannot be written.
+ * @param canCommit Checked just before the rename. If it returns false, the write is abandoned.
+ * @param halfway Called when half of the bytes are written, so that a crash can be injected there.
+ * @returns Whether the file is in place.
+ * @throws Error from node:fs if the directory is not writable.
  */
 export async function writeAtomically(
   path: string,
   bytes: Uint8Array,
   writer: string,
-  stillMay: () => boolean = () => true,
+  canCommit: () => boolean = () => true,
   halfway?: () => Promise<void>,
 ): Promise<boolean> {
   const directory = dirname(path);
   await mkdir(directory, { recursive: true });
-  if (await holds(path, bytes)) return true;
-  const mine = `.${basename(path)}.${writer}.`;
+  if (await hasContent(path, bytes)) return true;
+  const prefix = `.${basename(path)}.${writer}.`;
   for (const name of await readdir(directory)) {
-    if (name.startsWith(mine) && /^\d+\.tmp$/.test(name.slice(mine.length)))
+    if (name.startsWith(prefix) && /^\d+\.tmp$/.test(name.slice(prefix.length)))
       await rm(join(directory, name), { force: true });
   }
-  const temporary = join(directory, `${mine}${process.pid}.tmp`);
-  // A secret is its owner's, unless the file that it replaces was shared.
+  const temporary = join(directory, `${prefix}${process.pid}.tmp`);
+  // Keep the permissions of an existing file. New files are owner-only, as they may hold a secret.
   const mode = ((await stat(path).catch(() => undefined))?.mode ?? OWNER_ONLY) & 0o777;
   const file = await open(temporary, "wx", mode);
   try {
@@ -52,7 +51,7 @@ export async function writeAtomically(
   } finally {
     await file.close();
   }
-  if (!stillMay()) {
+  if (!canCommit()) {
     await rm(temporary, { force: true });
     return false;
   }
@@ -61,7 +60,7 @@ export async function writeAtomically(
   return true;
 }
 
-/** A name is lasting only when its folder is. Windows has no such call and needs none. */
+/** Syncs a directory to make a rename durable. Windows neither supports nor needs this. */
 export async function syncDirectory(directory: string): Promise<void> {
   if (process.platform === "win32") return;
   const dir = await open(directory, "r");
@@ -72,8 +71,10 @@ export async function syncDirectory(directory: string): Promise<void> {
   }
 }
 
-/** Removes what writers that died left half-written beside `path`. Call it when nobody writes there any more. */
-export async function removeHalfWritten(path: string): Promise<void> {
+/**
+ * Removes temporary files that crashed writers left next to `path`. No writer may still be active.
+ */
+export async function removeTemporaryFiles(path: string): Promise<void> {
   const directory = dirname(path);
   for (const name of await readdir(directory)) {
     if (name.startsWith(`.${basename(path)}.`) && name.endsWith(".tmp")) {
@@ -82,7 +83,7 @@ export async function removeHalfWritten(path: string): Promise<void> {
   }
 }
 
-async function holds(path: string, bytes: Uint8Array): Promise<boolean> {
+async function hasContent(path: string, bytes: Uint8Array): Promise<boolean> {
   try {
     return (await readFile(path)).equals(bytes);
   } catch {

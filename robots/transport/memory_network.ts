@@ -1,31 +1,32 @@
 /**
- * A medium inside one process: for tests, for many robots in one process, and as the measure of what
- * any other transport costs. Bytes are copied as on any medium, and inboxes outlive their robots, as
- * a Redis stream does.
+ * An in-process network for tests, for running many robots in one process, and as a benchmark
+ * baseline. Messages are copied as on a real network, and inboxes survive robot restarts, like
+ * Redis streams.
  *
  * @module
  */
 import { type RobotId, robotId } from "../engine/ids.ts";
 import {
   MESSAGE_BYTES_MAX,
-  oversize,
+  messageTooLargeError,
   type MessageSource,
   type Transport,
-  TransportClosed,
+  TransportClosedError,
   type TransportHandlers,
 } from "./transport.ts";
 
-/** Messages that wait in one inbox before senders lose theirs. */
+/** Default inbox capacity in messages. */
 export const INBOX_MAX_DEFAULT = 1024;
 
+/** Options for {@linkcode MemoryNetwork}. */
 export interface MemoryNetworkOptions {
-  /** @default INBOX_MAX_DEFAULT */
+  /** Inbox capacity in messages. Messages sent to a full inbox are dropped. @default 1024 */
   readonly inboxMax?: number;
   /**
-   * Runs `deliver` later, never at once.
+   * Schedules `deliver` asynchronously. Avoid microtasks: two robots replying to each other would
+   * starve timers and I/O.
    *
-   * @default setImmediate. Microtasks would let two robots that answer each other keep timers and
-   * I/O from ever running.
+   * @default setImmediate
    */
   readonly schedule?: (deliver: () => void) => void;
 }
@@ -35,27 +36,28 @@ interface Entry {
   readonly bytes: Uint8Array;
 }
 
-/** One life of a robot, as its inbox sees it. */
+/** The transport instance that consumes an inbox. */
 interface Reader {
   readonly handlers: TransportHandlers;
 }
 
-/** Connects robots by their names. */
+/** An in-process network that routes messages by robot ID. */
 export class MemoryNetwork {
   readonly #inboxes = new Map<RobotId, Inbox>();
   readonly #inboxMax: number;
   readonly #schedule: (deliver: () => void) => void;
 
+  /** Creates an empty network. Add robots with {@linkcode transport}. */
   constructor(options: MemoryNetworkOptions = {}) {
     this.#inboxMax = options.inboxMax ?? INBOX_MAX_DEFAULT;
     this.#schedule = options.schedule ?? setImmediate;
   }
 
   /**
-   * The transport of `self`. Its inbox exists from now on, also while it is closed: a transport
-   * opened again under the same name gets what was sent meanwhile.
+   * Creates a transport for `self`. Its inbox remains after the transport closes, so a new
+   * transport with the same ID receives the messages sent in between.
    *
-   * @throws RangeError when no robot can have that name.
+   * @throws InvalidValueError if `self` is not a valid robot ID.
    */
   transport(self: string): Transport {
     const id = robotId(self);
@@ -63,17 +65,17 @@ export class MemoryNetwork {
     return new MemoryTransport(id, this.#inboxes);
   }
 
-  /** Messages that wait for `robot`. */
+  /** Returns the number of undelivered messages for `robot`. */
   backlog(robot: RobotId): number {
     return this.#inboxes.get(robot)?.backlog ?? 0;
   }
 }
 
-/** What waits for one robot, whether it runs or not. */
+/** A robot's message queue, which exists whether or not the robot is running. */
 class Inbox {
   readonly #max: number;
   readonly #schedule: (deliver: () => void) => void;
-  #waiting: Entry[] = [];
+  #queue: Entry[] = [];
   #seq = 0;
   #reader: Reader | undefined;
   #scheduled = false;
@@ -84,20 +86,20 @@ class Inbox {
   }
 
   get backlog(): number {
-    return this.#waiting.length;
+    return this.#queue.length;
   }
 
-  /** Returns whether there was room. */
+  /** Queues a message. Returns false if the inbox is full. */
   add(bytes: Uint8Array): boolean {
-    if (this.#waiting.length >= this.#max) return false;
+    if (this.#queue.length >= this.#max) return false;
     this.#seq += 1;
-    // Not bytes.slice(): that of a Buffer is a view, which later changes by the sender would reach.
-    this.#waiting.push({ source: String(this.#seq), bytes: new Uint8Array(bytes) });
+    // Avoid bytes.slice(): on a Buffer it returns a view that the sender could still modify.
+    this.#queue.push({ source: String(this.#seq), bytes: new Uint8Array(bytes) });
     this.#deliverLater();
     return true;
   }
 
-  /** Delivers to `reader` from now on, and to no earlier one. */
+  /** Starts delivering to `reader`, replacing any previous reader. */
   open(reader: Reader): void {
     this.#reader = reader;
     this.#deliverLater();
@@ -107,12 +109,12 @@ class Inbox {
     if (this.#reader === reader) this.#reader = undefined;
   }
 
-  forget(source: MessageSource): void {
-    this.#waiting = this.#waiting.filter((entry) => entry.source !== source);
+  discard(source: MessageSource): void {
+    this.#queue = this.#queue.filter((entry) => entry.source !== source);
   }
 
   #deliverLater(): void {
-    if (this.#scheduled || this.#reader === undefined || this.#waiting.length === 0) return;
+    if (this.#scheduled || this.#reader === undefined || this.#queue.length === 0) return;
     this.#scheduled = true;
     this.#schedule(() => {
       this.#scheduled = false;
@@ -120,14 +122,16 @@ class Inbox {
     });
   }
 
-  /** Delivers what waits now; what comes meanwhile waits for the next turn, so that no robot starves. */
+  /**
+   * Delivers the messages queued so far. New ones wait for the next turn, so that no robot starves.
+   */
   #deliver(): void {
     const reader = this.#reader;
     if (reader === undefined) return;
     const last = this.#seq;
     try {
-      while (this.#reader === reader && Number(this.#waiting[0]?.source) <= last) {
-        const { bytes, source } = this.#waiting.shift()!;
+      while (this.#reader === reader && Number(this.#queue[0]?.source) <= last) {
+        const { bytes, source } = this.#queue.shift()!;
         reader.handlers.message(bytes, source);
       }
     } finally {
@@ -148,15 +152,15 @@ class MemoryTransport implements Transport {
   }
 
   start(handlers: TransportHandlers): Promise<void> {
-    if (this.#closed) return Promise.reject(new TransportClosed(this.self));
+    if (this.#closed) return Promise.reject(new TransportClosedError(this.self));
     this.#reader = { handlers };
     this.#inboxes.get(this.self)!.open(this.#reader);
     return Promise.resolve();
   }
 
   send(to: RobotId, bytes: Uint8Array): Promise<void> {
-    if (this.#closed) return Promise.reject(new TransportClosed(this.self));
-    if (bytes.length > MESSAGE_BYTES_MAX) return Promise.reject(oversize(bytes.length));
+    if (this.#closed) return Promise.reject(new TransportClosedError(this.self));
+    if (bytes.length > MESSAGE_BYTES_MAX) return Promise.reject(messageTooLargeError(bytes.length));
     const inbox = this.#inboxes.get(to);
     if (inbox !== undefined && !inbox.add(bytes)) {
       this.#reader?.handlers.lost(to, 1, "inbox-full");
@@ -164,8 +168,8 @@ class MemoryTransport implements Transport {
     return Promise.resolve();
   }
 
-  forget(source: MessageSource): Promise<void> {
-    this.#inboxes.get(this.self)!.forget(source);
+  discard(source: MessageSource): Promise<void> {
+    this.#inboxes.get(this.self)!.discard(source);
     return Promise.resolve();
   }
 

@@ -1,92 +1,101 @@
 /**
- * The contract of every medium between robots.
+ * The interface that every transport implements.
  *
  * @module
  */
+import { InvalidValueError } from "../errors.ts";
 import type { RobotId } from "../engine/ids.ts";
 
 /**
- * Largest message that any transport takes. It holds a summary of half a million words and bounds
- * what a hostile message can cost its decoder.
+ * Maximum message size for all transports (128 KiB). It fits a summary of half a million words and
+ * bounds the cost of decoding a malicious message.
  */
 export const MESSAGE_BYTES_MAX = 128 * 1024;
 
-/** What people read of a message without decoding it. Transports may show it, never rely on it. */
+/** Human-readable message metadata. Transports may display it but must not depend on it. */
 export interface MessageLabel {
-  /** `robot-generation-seq`. */
+  /** Message ID in the form `robot-generation-seq`. */
   readonly id: string;
-  /** What it carries: `summary`, `update` or `summary+update`. */
+  /** Content of the message: `summary`, `update` or `summary+update`. */
   readonly kind: string;
 }
 
-/** How a message is to be sent. */
+/** Options for {@linkcode Transport.send}. */
 export interface SendOptions {
+  /** Human-readable metadata for debugging tools. @default none */
   readonly label?: MessageLabel;
   /**
-   * Sent once, without acknowledgment or repetition: failure detection must see losses. Media that repeat
-   * nothing anyway ignore it.
+   * Sends the message without acknowledgment or retransmission, so that a failure detector can
+   * observe packet loss. Ignored by transports that never retransmit.
    *
    * @default false
    */
-  readonly once?: boolean;
+  readonly unreliable?: boolean;
 }
 
-/** Why a transport gave up on messages. Never an error: the medium is unreliable by contract. */
+/** The reason a transport dropped messages. Loss is not an error, since delivery is best effort. */
 export type LossReason =
   /** The receiver's inbox is full. */
   | "inbox-full"
-  /** The medium cannot be reached now, or did not answer in time. */
+  /** The peer or broker is unreachable or timed out. */
   | "unreachable"
-  /** Too much is waiting to be sent. */
+  /** The local send queue is full. */
   | "outbox-full";
 
-/** Where a message came from, enough to take it out of the medium for good. */
+/**
+ * A transport-specific identifier of a message's origin, accepted by {@linkcode Transport.discard}.
+ */
 export type MessageSource = string;
 
-/** What a transport tells its owner. */
+/** Callbacks through which a transport reports to its owner. */
 export interface TransportHandlers {
-  /** One message arrived: exactly the bytes of one `send`, unless the medium changed them. */
+  /**
+   * Called for each received message with the bytes of one `send`, which may have been corrupted in
+   * transit.
+   */
   message(bytes: Uint8Array, source: MessageSource): void;
-  /** Something arrived that is not even a message. It is already out of the medium. */
+  /** Called for input that is not a valid message. The transport has already discarded it. */
   malformed(evidence: Uint8Array, reason: string, source: MessageSource): void;
-  /** `count` messages to `to` are known to be lost. Most losses nobody notices. */
+  /** Called when `count` messages to `to` are known to be lost. Most losses go undetected. */
   lost(to: RobotId, count: number, reason: LossReason): void;
 }
 
 /**
- * Best-effort delivery between robots: it may lose, double, delay or reorder, and loss is not an
- * error. Messages are bytes, in memory too.
+ * Best-effort message delivery between robots. A transport may drop, duplicate, delay or reorder
+ * messages without raising an error. Messages are always bytes, even in memory.
  */
 export interface Transport {
-  /** The robot whose messages it takes in. */
+  /** The local robot ID. */
   readonly self: RobotId;
-  /** Begins to deliver. Called once, before the first `send`. */
+  /** Starts delivering messages to `handlers`. Call it once, before the first `send`. */
   start(handlers: TransportHandlers): Promise<void>;
   /**
-   * Hands one message to the medium. The promise resolves when the medium has it or has lost it.
+   * Sends a message. Resolves once it has been handed off or dropped; this does not confirm
+   * delivery.
    *
-   * @throws RangeError (as rejection) above {@linkcode MESSAGE_BYTES_MAX}.
-   * @throws TransportClosed (as rejection) after {@linkcode close}.
+   * @throws InvalidValueError if the message exceeds {@linkcode MESSAGE_BYTES_MAX}.
+   * @throws TransportClosedError after {@linkcode close}.
    */
   send(to: RobotId, bytes: Uint8Array, options?: SendOptions): Promise<void>;
-  /** Makes sure that the message from `source` is never delivered again, also not after a restart. */
-  forget(source: MessageSource): Promise<void>;
-  /** Stops delivering and frees everything. Idempotent. */
+  /** Ensures that the message identified by `source` is never redelivered, even after a restart. */
+  discard(source: MessageSource): Promise<void>;
+  /** Stops delivery and releases all resources. Idempotent. */
   close(): Promise<void>;
 }
 
-/** The transport was closed: nothing can be sent any more. */
-export class TransportClosed extends Error {
-  override readonly name = "TransportClosed";
+/** An operation was attempted on a closed transport. */
+export class TransportClosedError extends Error {
+  override readonly name = "TransportClosedError";
+  /** Stable identifier of this error. */
+  readonly code = "ERR_TRANSPORT_CLOSED";
 
+  /** @param self ID of the robot that owns the transport. */
   constructor(self: RobotId) {
-    super(`cannot send because the transport of ${self} is closed`);
+    super(`cannot send from ${self}: the transport is closed`);
   }
 }
 
-/** The rejection of a message that is too large. */
-export function oversize(bytes: number): RangeError {
-  return new RangeError(
-    `cannot send because a message must have at most ${MESSAGE_BYTES_MAX} bytes: got ${bytes}`,
-  );
+/** Creates the error for a message that exceeds {@linkcode MESSAGE_BYTES_MAX}. */
+export function messageTooLargeError(bytes: number): RangeError {
+  return new InvalidValueError(`message must be at most ${MESSAGE_BYTES_MAX} bytes, got ${bytes}`);
 }

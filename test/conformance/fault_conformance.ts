@@ -1,6 +1,6 @@
 /**
- * What every transport must do under a fault plan: the faults that are reported are exactly those
- * that are seen. Where the medium may lose on its own, they are at least seen.
+ * Tests every transport under fault plans. Observed faults must match the reported ones; lossy
+ * transports may additionally drop messages.
  *
  * @module
  */
@@ -10,29 +10,37 @@ import type { FaultKind } from "../../robots/faults/fault.ts";
 import { FaultyTransport } from "../../robots/faults/faulty_transport.ts";
 import type { FaultPlan, Rule } from "../../robots/faults/plan.ts";
 import { eventually } from "../support/eventually.ts";
-import { type Bench, due, join, type Listener, message, numbered, sendAll } from "./bench.ts";
+import {
+  type Harness,
+  expectedMessages,
+  join,
+  type Listener,
+  message,
+  numberedTexts,
+  sendAll,
+} from "./harness.ts";
 
 const MESSAGES = 500;
 
-export function faultConformance(open: () => Promise<Bench>): void {
-  let bench: Bench;
+export function faultConformance(open: () => Promise<Harness>): void {
+  let harness: Harness;
   let faults: Map<FaultKind, number>;
   let layers: Map<RobotId, FaultyTransport>;
 
   beforeEach(async () => {
-    bench = await open();
+    harness = await open();
     faults = new Map();
     layers = new Map();
   });
   afterEach(async () => {
     for (const layer of layers.values()) await layer.close();
-    await bench.dispose();
+    await harness.dispose();
   });
 
   async function joinUnder(plan: FaultPlan, name: string): Promise<Listener> {
     const transport = async (id: RobotId): Promise<FaultyTransport> => {
       const layer = new FaultyTransport({
-        inner: await bench.transport(id),
+        inner: await harness.transport(id),
         plan,
         seed: "conformance",
         onFault: (fault) => faults.set(fault.kind, count(fault.kind) + fault.count),
@@ -40,7 +48,7 @@ export function faultConformance(open: () => Promise<Bench>): void {
       layers.set(id, layer);
       return layer;
     };
-    return join({ ...bench, transport }, name);
+    return join({ ...harness, transport }, name);
   }
 
   function pairUnder(...rules: Rule[]): Promise<[Listener, Listener]> {
@@ -52,38 +60,40 @@ export function faultConformance(open: () => Promise<Bench>): void {
     return faults.get(kind) ?? 0;
   }
 
-  /** Waits until no more can come and checks how many came. */
+  /**
+   * Waits for delivery and checks the message count, which is an upper bound on lossy transports.
+   */
   async function expectCount(listener: Listener, expected: number): Promise<void> {
-    if (bench.lossless) await eventually(() => listener.received.length >= expected);
+    if (harness.lossless) await eventually(() => listener.received.length >= expected);
     else await eventually(() => listener.received.length > 0 || expected === 0);
-    const came = listener.received.length;
-    expect(came).toBe(bench.lossless ? expected : Math.min(came, expected));
+    const arrived = listener.received.length;
+    expect(arrived).toBe(harness.lossless ? expected : Math.min(arrived, expected));
   }
 
-  test("as many messages are missing as were reported lost", async () => {
+  test("the number of missing messages matches the reported losses", async () => {
     const [a, b] = await pairUnder({ kind: "loss", rate: 0.3 });
-    const sent = numbered("m", MESSAGES);
+    const sent = numberedTexts("m", MESSAGES);
     await sendAll(a, b.id, sent);
     expect(count("lost")).toBeGreaterThan(0);
     await expectCount(b, MESSAGES - count("lost"));
     expect(sent).toEqual(expect.arrayContaining(b.texts()));
-    expect(a.lost("inbox-full"), "a loss that the sender notices").toBe(0);
+    expect(a.lost("inbox-full"), "losses reported to the sender").toBe(0);
   });
 
-  test("as many copies arrive as were reported duplicated", async () => {
+  test("the number of extra copies matches the reported duplicates", async () => {
     const [a, b] = await pairUnder({ kind: "duplicate", rate: 0.2, copies: 3 });
-    const sent = numbered("m", MESSAGES);
+    const sent = numberedTexts("m", MESSAGES);
     await sendAll(a, b.id, sent);
     expect(count("duplicated")).toBeGreaterThan(0);
     await expectCount(b, MESSAGES + count("duplicated"));
     const copies = Map.groupBy(b.texts(), (text) => text);
     for (const [text, same] of copies) {
       expect(sent).toContain(text);
-      expect(bench.lossless ? [1, 4] : [1, 2, 3, 4]).toContain(same.length);
+      expect(harness.lossless ? [1, 4] : [1, 2, 3, 4]).toContain(same.length);
     }
   });
 
-  test("nothing arrives that was not sent under loss, duplication, delay and reordering", async () => {
+  test("delivers only sent messages under loss, duplication, delay and reordering", async () => {
     const [a, b] = await pairUnder(
       { kind: "loss", rate: 0.2 },
       { kind: "duplicate", rate: 0.3, copies: 2 },
@@ -91,7 +101,7 @@ export function faultConformance(open: () => Promise<Bench>): void {
       { kind: "reorder", rate: 0.2, delayMs: 10 },
       { kind: "saturate", rate: 0.1 },
     );
-    const sent = numbered("m", MESSAGES);
+    const sent = numberedTexts("m", MESSAGES);
     await sendAll(a, b.id, sent);
     await eventually(() => layers.get(a.id)!.heldCount === 0);
     const kinds: FaultKind[] = ["lost", "duplicated", "delayed", "reordered", "rejected"];
@@ -99,58 +109,62 @@ export function faultConformance(open: () => Promise<Bench>): void {
     await expectCount(b, MESSAGES - count("lost") - count("rejected") + count("duplicated"));
     expect(sent).toEqual(expect.arrayContaining(b.texts()));
     const firsts = [...new Set(b.texts())];
-    expect(firsts, "the same order").not.toEqual(sent.filter((text) => firsts.includes(text)));
+    expect(firsts, "messages should be reordered").not.toEqual(
+      sent.filter((text) => firsts.includes(text)),
+    );
   });
 
-  test("delayed messages arrive, and not before their time", async () => {
+  test("delivers delayed messages only after the delay", async () => {
     const [a, b] = await pairUnder({ kind: "delay", delayMs: 40 });
     const startMs = performance.now();
-    await sendAll(a, b.id, numbered("m", 20));
+    await sendAll(a, b.id, numberedTexts("m", 20));
     await eventually(() => b.received.length > 0);
-    // Timers count whole milliseconds.
+    // Allow for timers rounding to the millisecond.
     expect(performance.now() - startMs).toBeGreaterThanOrEqual(39);
     await expectCount(b, 20);
-    expect(b.texts(), "in order").toEqual(due(bench, numbered("m", 20), b.texts()));
+    expect(b.texts(), "in order").toEqual(
+      expectedMessages(harness, numberedTexts("m", 20), b.texts()),
+    );
   });
 
-  test("a cut link is dead one way only", async () => {
+  test("a cut rule blocks only one direction", async () => {
     const [a, b] = await pairUnder({ kind: "cut", from: ["a"], to: ["b"] });
-    await sendAll(a, b.id, numbered("m", 20));
-    await sendAll(b, a.id, numbered("m", 20));
+    await sendAll(a, b.id, numberedTexts("m", 20));
+    await sendAll(b, a.id, numberedTexts("m", 20));
     await expectCount(a, 20);
     expect(b.received).toEqual([]);
     expect(count("lost")).toBe(20);
   });
 
-  test("a partition separates groups only, and a new plan heals it at once", async () => {
+  test("a partition blocks only traffic between groups and heals when the plan is cleared", async () => {
     const plan: FaultPlan = { rules: [{ kind: "partition", groups: [["a", "b"]] }] };
     const [a, b, c] = await Promise.all(["a", "b", "c"].map((name) => joinUnder(plan, name)));
-    await sendAll(a!, b!.id, numbered("m", 10));
-    await sendAll(a!, c!.id, numbered("lost", 10));
-    await sendAll(c!, a!.id, numbered("lost", 10));
+    await sendAll(a!, b!.id, numberedTexts("m", 10));
+    await sendAll(a!, c!.id, numberedTexts("lost", 10));
+    await sendAll(c!, a!.id, numberedTexts("lost", 10));
     for (const layer of layers.values()) layer.setPlan({ rules: [] });
-    await sendAll(a!, c!.id, numbered("healed", 10));
+    await sendAll(a!, c!.id, numberedTexts("healed", 10));
     await expectCount(b!, 10);
     await expectCount(c!, 10);
-    expect(numbered("healed", 10)).toEqual(expect.arrayContaining(c!.texts()));
+    expect(numberedTexts("healed", 10)).toEqual(expect.arrayContaining(c!.texts()));
     expect(a!.received).toEqual([]);
   });
 
-  test("corruption changes one byte of what arrives and none of the sender's", async () => {
+  test("corruption changes one received byte and leaves the sender's buffer intact", async () => {
     const [a, b] = await pairUnder({ kind: "corrupt", rate: 1 });
     const bytes = message("0123456789");
     await a.transport.send(b.id, bytes);
     await a.transport.send(b.id, bytes);
     await expectCount(b, 2);
     expect(bytes).toEqual(message("0123456789"));
-    for (const got of b.received) {
-      expect(got.length).toBe(bytes.length);
-      expect([...got].filter((byte, i) => byte !== bytes[i])).toHaveLength(1);
+    for (const received of b.received) {
+      expect(received.length).toBe(bytes.length);
+      expect([...received].filter((byte, i) => byte !== bytes[i])).toHaveLength(1);
     }
     expect(count("corrupted")).toBe(2);
   });
 
-  test("a truncated message is a true beginning of the one sent", async () => {
+  test("a truncated message is a proper prefix of the original", async () => {
     const [a, b] = await pairUnder({ kind: "truncate", rate: 1 });
     await sendAll(
       a,
@@ -166,40 +180,40 @@ export function faultConformance(open: () => Promise<Bench>): void {
     expect(count("truncated")).toBe(50);
   });
 
-  test("messages come in bursts of loss, and as many are missing as were reported", async () => {
+  test("the number of messages missing under burst loss matches the reported losses", async () => {
     const [a, b] = await pairUnder({ kind: "burst-loss", enterRate: 0.05, leaveRate: 0.3 });
-    await sendAll(a, b.id, numbered("m", MESSAGES));
+    await sendAll(a, b.id, numberedTexts("m", MESSAGES));
     expect(count("lost")).toBeGreaterThan(0);
     await expectCount(b, MESSAGES - count("lost"));
   });
 
-  test("what is replayed arrives once more, and what is echoed comes back", async () => {
+  test("replay redelivers a message and echo returns it to the sender", async () => {
     const [a, b] = await pairUnder({ kind: "replay", rate: 1, delayMs: 20 });
-    await sendAll(a, b.id, numbered("m", 20));
+    await sendAll(a, b.id, numberedTexts("m", 20));
     await eventually(() => layers.get(a.id)!.heldCount === 0);
     await expectCount(b, 40);
     layers.get(a.id)!.setPlan({ rules: [{ kind: "echo", rate: 1 }] });
-    await sendAll(a, b.id, numbered("e", 20));
+    await sendAll(a, b.id, numberedTexts("e", 20));
     await expectCount(a, 20);
     await expectCount(b, 60);
     expect(count("duplicated")).toBe(40);
-    expect(numbered("e", 20)).toEqual(expect.arrayContaining(a.texts()));
+    expect(numberedTexts("e", 20)).toEqual(expect.arrayContaining(a.texts()));
   });
 
-  test("half of the robots hear each other, and the other half do", async () => {
+  test("a halves rule splits the robots into two equal partitions", async () => {
     const names = ["a", "b", "c", "d"];
     const all = await Promise.all(
       names.map((name) => joinUnder({ rules: [{ kind: "halves" }] }, name)),
     );
     for (const layer of layers.values()) layer.setRobots(all.map(({ id }) => id));
     for (const from of all) {
-      for (const to of all) if (to !== from) await sendAll(from, to.id, numbered(from.id, 5));
+      for (const to of all) if (to !== from) await sendAll(from, to.id, numberedTexts(from.id, 5));
     }
     expect(count("lost")).toBe(4 * 2 * 5);
     for (const listener of all) await expectCount(listener, 5);
   });
 
-  test("what is damaged in any way arrives damaged, and the sender keeps its own", async () => {
+  test("garbage, blank and pad alter the received bytes but not the sender's buffer", async () => {
     const [a, b] = await pairUnder({ kind: "garbage", rate: 1 });
     const bytes = message("0123456789");
     for (const rule of [
@@ -213,15 +227,15 @@ export function faultConformance(open: () => Promise<Bench>): void {
     expect(bytes).toEqual(message("0123456789"));
     expect(count("corrupted")).toBe(3);
     await expectCount(b, 3);
-    for (const got of b.received) expect(got).not.toEqual(bytes);
-    if (bench.lossless) expect(b.received.map(({ length }) => length)).toEqual([10, 10, 15]);
+    for (const received of b.received) expect(received).not.toEqual(bytes);
+    if (harness.lossless) expect(b.received.map(({ length }) => length)).toEqual([10, 10, 15]);
   });
 
-  test("a saturated inbox refuses messages, and the observer counts them", async () => {
+  test("a saturated inbox rejects messages and reports them only to onFault", async () => {
     const [a, b] = await pairUnder({ kind: "saturate", rate: 0.5 });
-    await sendAll(a, b.id, numbered("m", MESSAGES));
+    await sendAll(a, b.id, numberedTexts("m", MESSAGES));
     expect(count("rejected")).toBeGreaterThan(0);
-    expect(a.lost("inbox-full"), "counted by the observer alone").toBe(0);
+    expect(a.lost("inbox-full"), "losses reported to the sender").toBe(0);
     await expectCount(b, MESSAGES - count("rejected"));
   });
 }

@@ -1,5 +1,5 @@
 /**
- * The in-memory network is a transport.
+ * Runs the conformance suite over the in-memory network.
  *
  * @module
  */

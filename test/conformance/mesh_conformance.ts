@@ -1,5 +1,5 @@
 /**
- * A mesh over a transport: whoever is there agrees, and who was away catches up.
+ * Tests that a mesh converges over a given transport, including after restarts and partitions.
  *
  * @module
  */
@@ -7,42 +7,42 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { robotId } from "../../robots/engine/ids.ts";
 import { Mesh, MeshObserver } from "../../robots/mesh/mod.ts";
 import { eventually } from "../support/eventually.ts";
-import type { Bench } from "./bench.ts";
+import type { Harness } from "./harness.ts";
 
-/** A death is seen within a second or two. */
+/** Fast probes, so that failures are detected within a second or two. */
 const PROBES = { probeIntervalMs: 200, probeTimeoutMs: 100 };
 
 function contentOf(mesh: Mesh): string {
   return JSON.stringify([Object.fromEntries(mesh.entries()), mesh.counter("visits").value]);
 }
 
-export function meshConformance(open: () => Promise<Bench>): void {
-  let bench: Bench;
+export function meshConformance(open: () => Promise<Harness>): void {
+  let harness: Harness;
   let opened: (Mesh | MeshObserver)[];
 
   beforeEach(async () => {
-    bench = await open();
+    harness = await open();
     opened = [];
   });
   afterEach(async () => {
     await Promise.all(opened.map((mesh) => mesh.close()));
-    await bench.dispose();
+    await harness.dispose();
   });
 
-  async function join(id: string, through: readonly Mesh[] = []): Promise<Mesh> {
-    const transport = await bench.transport(robotId(id));
-    // Where names are enough a member has no address.
-    const peers = through.map((mesh) => mesh.status().address || mesh.id);
+  async function join(id: string, seeds: readonly Mesh[] = []): Promise<Mesh> {
+    const transport = await harness.transport(robotId(id));
+    // Members have no address on transports that route by ID.
+    const peers = seeds.map((mesh) => mesh.status().address || mesh.id);
     const mesh = await Mesh.open({ id, transport, peers, ...PROBES });
     opened.push(mesh);
     return mesh;
   }
 
-  /** What each member has reported to one who watches: `a wrote`. */
+  /** Attaches an observer and collects its events as strings such as `a wrote`. */
   async function watch(mesh: Mesh): Promise<ReadonlySet<string>> {
     const seen = new Set<string>();
     const observer = await MeshObserver.open({
-      transport: await bench.transport(robotId("page")),
+      transport: await harness.transport(robotId("page")),
       peers: [mesh.status().address || mesh.id],
       event: ({ robot, kind }) => void seen.add(`${robot} ${kind}`),
     });
@@ -50,7 +50,7 @@ export function meshConformance(open: () => Promise<Bench>): void {
     return seen;
   }
 
-  test("a mesh of three converges, with a member that dies and returns", async () => {
+  test("three members converge after one crashes and restarts", async () => {
     const a = await join("a");
     const [b, c] = [await join("b", [a]), await join("c", [a])];
     const all = [a, b, c];
@@ -62,31 +62,31 @@ export function meshConformance(open: () => Promise<Bench>): void {
       mesh.counter("visits").add();
     }
     await c.flush();
-    // Without a word, as if it had been killed.
-    c.cutOff(["a", "b"]);
+    // Simulate a crash by blocking the leave announcement.
+    c.partition(["a", "b"]);
     await c.close();
     await eventually(() => [a, b].every((mesh) => mesh.status().alive === 1));
     a.set("c", "is away");
     b.delete("b");
-    const again = await join("c", [b]);
-    again.counter("visits").add();
+    const restarted = await join("c", [b]);
+    restarted.counter("visits").add();
     const expected = JSON.stringify([{ a: "was here", c: "is away" }, 4]);
-    await eventually(() => [a, b, again].every((mesh) => contentOf(mesh) === expected));
-    expect(again.status().alive).toBe(2);
+    await eventually(() => [a, b, restarted].every((mesh) => contentOf(mesh) === expected));
+    expect(restarted.status().alive).toBe(2);
     for (const event of ["a wrote", "a merged", "b failed", "b returned"])
       await eventually(() => seen.has(event));
   });
 
-  test("members that are cut off hear nothing of each other until that ends", async () => {
+  test("partitioned members exchange no writes until the partition heals", async () => {
     const a = await join("a");
     const b = await join("b", [a]);
     await eventually(() => a.status().alive === 1 && b.status().alive === 1);
-    a.cutOff(["b"]);
+    a.partition(["b"]);
     a.set("a", 1);
     b.set("b", 1);
     await eventually(() => a.status().alive === 0 && b.status().alive === 0);
     expect([a.get("b") === 1, b.get("a") === 1]).toEqual([false, false]);
-    a.cutOff([]);
+    a.partition([]);
     await eventually(() => a.get("b") === 1 && b.get("a") === 1);
   });
 }

@@ -1,6 +1,6 @@
 /**
- * Replicas of data types over a transport: real robots with drivers, each strategy, with and without
- * faults. They must agree to the byte.
+ * Tests that CRDT replicas converge to identical bytes over a transport, for every reconciliation
+ * strategy, with and without faults.
  *
  * @module
  */
@@ -18,16 +18,16 @@ import { STRATEGY_NAMES, type StrategyName } from "../../robots/reconcile/strate
 import { Driver } from "../../robots/runtime/driver.ts";
 import { EventBuffer } from "../../robots/runtime/events.ts";
 import { eventually } from "../support/eventually.ts";
-import type { Bench } from "./bench.ts";
+import type { Harness } from "./harness.ts";
 
 const ROBOTS = ["a", "b", "c"];
 const KEYS_EACH = 60;
-/** So small that a state does not fit in one message. */
+/** Small enough that the state needs several messages. */
 const MESSAGE_BYTES_MAX = 1024;
 const GOSSIP_MS = 5;
 
-const NOTHING: FaultPlan = { rules: [] };
-const BAD: FaultPlan = {
+const NO_FAULTS: FaultPlan = { rules: [] };
+const FAULTS: FaultPlan = {
   rules: [
     { kind: "loss", rate: 0.3 },
     { kind: "duplicate", rate: 0.2, copies: 1 },
@@ -35,22 +35,22 @@ const BAD: FaultPlan = {
   ],
 };
 
-export function stateConformance(open: () => Promise<Bench>): void {
-  let bench: Bench;
+export function stateConformance(open: () => Promise<Harness>): void {
+  let harness: Harness;
   let drivers: Driver<undefined, Uint8Array>[];
-  let refusals: string[];
+  let rejections: string[];
 
   beforeEach(async () => {
-    bench = await open();
+    harness = await open();
     drivers = [];
-    refusals = [];
+    rejections = [];
   });
   afterEach(async () => {
     await Promise.all(drivers.map((driver) => driver.stop()));
-    await bench.dispose();
+    await harness.dispose();
   });
 
-  /** A robot with keys of its own and one that everybody writes. */
+  /** Starts a robot with its own keys and one key that all robots write. */
   async function join(name: string, strategy: StrategyName, plan: FaultPlan): Promise<KvMap> {
     const id = robotId(name);
     const state = new KvMap(name);
@@ -63,7 +63,7 @@ export function stateConformance(open: () => Promise<Bench>): void {
       robot,
       codec: SYNC_CODEC,
       transport: new FaultyTransport({
-        inner: await bench.transport(id),
+        inner: await harness.transport(id),
         plan,
         seed: name,
         onFault: () => {},
@@ -71,7 +71,7 @@ export function stateConformance(open: () => Promise<Bench>): void {
       now: () => 10_000,
       random: seededRandom(name),
       events: new EventBuffer(id, 1, "test"),
-      quarantine: (_evidence, reason) => refusals.push(reason),
+      quarantine: (_evidence, reason) => rejections.push(reason),
       done: () => {},
       panic: (violation) => {
         throw violation;
@@ -86,11 +86,11 @@ export function stateConformance(open: () => Promise<Bench>): void {
   }
 
   const cases = STRATEGY_NAMES.flatMap((strategy) => [
-    [strategy, "a sound medium", NOTHING] as const,
-    [strategy, "loss, duplicates and delay", BAD] as const,
+    [strategy, "no faults", NO_FAULTS] as const,
+    [strategy, "loss, duplicates and delay", FAULTS] as const,
   ]);
 
-  test.each(cases)("%s brings replicas together over %s", async (strategy, _words, plan) => {
+  test.each(cases)("replicas converge using %s with %s", async (strategy, _label, plan) => {
     const states: KvMap[] = [];
     for (const name of ROBOTS) states.push(await join(name, strategy, plan));
     const ticking = setInterval(() => {
@@ -99,7 +99,7 @@ export function stateConformance(open: () => Promise<Bench>): void {
     try {
       await eventually(() => new Set(states.map(hexOf)).size === 1);
       expect(states[0]!.size).toBe(ROBOTS.length * KEYS_EACH + 1);
-      expect(refusals).toEqual([]);
+      expect(rejections).toEqual([]);
     } finally {
       clearInterval(ticking);
     }

@@ -1,6 +1,6 @@
 /**
- * What every transport must do. One suite over all of them, bare, behind a fault layer that does
- * nothing, and under faults.
+ * The conformance suite for all transports. It runs directly, behind an inactive fault layer, and
+ * under faults.
  *
  * @module
  */
@@ -9,39 +9,35 @@ import { robotId } from "../../robots/engine/ids.ts";
 import { randomBelow, seededRandom } from "../../robots/engine/random.ts";
 import { FaultyTransport } from "../../robots/faults/faulty_transport.ts";
 import type { FaultPlan } from "../../robots/faults/plan.ts";
-import { MESSAGE_BYTES_MAX, TransportClosed } from "../../robots/transport/transport.ts";
+import { MESSAGE_BYTES_MAX, TransportClosedError } from "../../robots/transport/transport.ts";
 import { eventually } from "../support/eventually.ts";
 import {
-  type Bench,
-  due,
+  type Harness,
+  expectedMessages,
   join,
   type Listener,
   MARKER,
   message,
-  numbered,
+  numberedTexts,
   sendAll,
-} from "./bench.ts";
+} from "./harness.ts";
 import { faultConformance } from "./fault_conformance.ts";
 import { meshConformance } from "./mesh_conformance.ts";
 import { stateConformance } from "./state_conformance.ts";
 
-/** Has a rule, so that messages go through the whole layer, which never fires. */
+/** A plan whose rule never fires but still exercises the full fault layer. */
 const NEVER: FaultPlan = { rules: [{ kind: "loss", rate: 0 }] };
 
-/** Pause before a message is sent again that may have been lost. */
+/** Delay before resending a message that may have been lost. */
 const RESEND_MS = 200;
 
-/** Messages sent at once in a flood: fewer than any outbox holds. */
+/** Messages per flood step, below the capacity of any outbox. */
 const FLOOD_STEP = 256;
 
-/**
- * Runs the suite.
- *
- * @param open Makes a fresh medium.
- */
-export function transportConformance(name: string, open: () => Promise<Bench>): void {
+/** Registers the suite for one transport. @param open Creates a fresh harness. */
+export function transportConformance(name: string, open: () => Promise<Harness>): void {
   const idle: FaultPlan = { rules: [] };
-  describe(`${name}, bare`, () => {
+  describe(`${name}, without a fault layer`, () => {
     bareConformance(open);
   });
   describe(`${name}, without faults`, () => {
@@ -53,7 +49,7 @@ export function transportConformance(name: string, open: () => Promise<Bench>): 
   describe(`${name}, under faults`, () => {
     faultConformance(open);
   });
-  describe(`${name}, with replicas of a data type`, () => {
+  describe(`${name}, with CRDT replicas`, () => {
     stateConformance(open);
   });
   describe(`${name}, with a mesh`, () => {
@@ -61,62 +57,58 @@ export function transportConformance(name: string, open: () => Promise<Bench>): 
   });
 }
 
-/** The same bench, each transport behind a fault layer with `plan`. */
-async function behindLayer(open: () => Promise<Bench>, plan: FaultPlan): Promise<Bench> {
-  const bench = await open();
+/** Opens a harness whose transports are wrapped in a fault layer with `plan`. */
+async function behindLayer(open: () => Promise<Harness>, plan: FaultPlan): Promise<Harness> {
+  const harness = await open();
   return {
     transport: async (id) =>
       new FaultyTransport({
-        inner: await bench.transport(id),
+        inner: await harness.transport(id),
         plan,
         seed: "conformance",
       }),
-    lossless: bench.lossless,
-    unreadMessagesMax: bench.unreadMessagesMax,
-    dispose: () => bench.dispose(),
+    lossless: harness.lossless,
+    unreadMessagesMax: harness.unreadMessagesMax,
+    dispose: () => harness.dispose(),
   };
 }
 
-function bareConformance(open: () => Promise<Bench>): void {
-  let bench: Bench;
+function bareConformance(open: () => Promise<Harness>): void {
+  let harness: Harness;
   let a: Listener;
   let b: Listener;
 
   beforeEach(async () => {
-    bench = await open();
-    [a, b] = await Promise.all([join(bench, "a"), join(bench, "b")]);
+    harness = await open();
+    [a, b] = await Promise.all([join(harness, "a"), join(harness, "b")]);
   });
-  afterEach(() => bench.dispose());
+  afterEach(() => harness.dispose());
 
-  /**
-   * Sends `bytes` from a, again and again where the medium may lose it, until it arrives.
-   *
-   * @returns What arrived.
-   */
+  /** Sends `bytes` from a and returns the received copy. Resends as needed on lossy transports. */
   async function deliver(bytes: Uint8Array, to: Listener = b): Promise<Uint8Array> {
     const before = to.received.length;
     await a.transport.send(to.id, bytes);
-    if (bench.lossless) {
+    if (harness.lossless) {
       await eventually(() => to.received.length > before);
       return to.received[before]!;
     }
-    let againAtMs = performance.now() + RESEND_MS;
+    let resendAtMs = performance.now() + RESEND_MS;
     let at = before;
     await eventually(async () => {
       for (; at < to.received.length; at++) {
         if (Buffer.compare(to.received[at]!, bytes) === 0) return true;
       }
-      if (performance.now() < againAtMs) return false;
-      againAtMs = performance.now() + RESEND_MS;
+      if (performance.now() < resendAtMs) return false;
+      resendAtMs = performance.now() + RESEND_MS;
       await a.transport.send(to.id, bytes);
       return false;
     });
     return to.received[at]!;
   }
 
-  /** Waits until `expected` messages arrived; a medium that may lose is given its chance. */
+  /** Waits for `expected` messages, or for the end marker on a lossy transport. */
   async function settle(listener: Listener, expected: number): Promise<void> {
-    if (bench.lossless) {
+    if (harness.lossless) {
       await eventually(() => listener.received.length >= expected);
     } else {
       await deliver(message(MARKER));
@@ -127,121 +119,121 @@ function bareConformance(open: () => Promise<Bench>): void {
     const random = seededRandom("bytes");
     for (const size of [1, 2, 255, 256, 1200, 65_536, MESSAGE_BYTES_MAX - 1, MESSAGE_BYTES_MAX]) {
       const bytes = Uint8Array.from({ length: size }, () => randomBelow(random, 256));
-      const got = await deliver(bytes);
-      expect(Buffer.compare(got, bytes), `${size} bytes`).toBe(0);
+      const received = await deliver(bytes);
+      expect(Buffer.compare(received, bytes), `${size} bytes`).toBe(0);
     }
   });
 
-  test("delivers every one of 1,000 messages sent at once, in their order", async () => {
-    const sent = numbered("m", 1000);
+  test("delivers a burst of 1,000 messages, in order if the transport is lossless", async () => {
+    const sent = numberedTexts("m", 1000);
     await sendAll(a, b.id, sent);
     await settle(b, sent.length);
-    expect(b.texts()).toEqual(due(bench, sent, b.texts()));
+    expect(b.texts()).toEqual(expectedMessages(harness, sent, b.texts()));
   });
 
-  test("keeps the links from many robots to one apart, each in its order", async () => {
-    const senders = await Promise.all(["c", "d", "e", "f"].map((name) => join(bench, name)));
-    await Promise.all(senders.map((sender) => sendAll(sender, b.id, numbered(sender.id, 50))));
+  test("delivers from several senders, in per-sender order if the transport is lossless", async () => {
+    const senders = await Promise.all(["c", "d", "e", "f"].map((name) => join(harness, name)));
+    await Promise.all(senders.map((sender) => sendAll(sender, b.id, numberedTexts(sender.id, 50))));
     await settle(b, 200);
     for (const sender of senders) {
       const texts = b.texts().filter((text) => text.startsWith(sender.id));
-      expect(texts).toEqual(due(bench, numbered(sender.id, 50), texts));
+      expect(texts).toEqual(expectedMessages(harness, numberedTexts(sender.id, 50), texts));
     }
   });
 
-  test("delivers to each of many robots what was sent to it and nothing else", async () => {
-    const receivers = await Promise.all(["c", "d", "e", "f"].map((name) => join(bench, name)));
-    await Promise.all(receivers.map(({ id }) => sendAll(a, id, numbered(id, 50))));
+  test("delivers each message only to its recipient", async () => {
+    const receivers = await Promise.all(["c", "d", "e", "f"].map((name) => join(harness, name)));
+    await Promise.all(receivers.map(({ id }) => sendAll(a, id, numberedTexts(id, 50))));
     for (const receiver of receivers) await settle(receiver, 50);
     for (const { id, texts } of receivers) {
-      expect(texts()).toEqual(due(bench, numbered(id, 50), texts()));
+      expect(texts()).toEqual(expectedMessages(harness, numberedTexts(id, 50), texts()));
     }
     expect(a.received).toEqual([]);
   });
 
-  test("a message to a robot that does not exist is lost without an error", async () => {
-    await expect(a.transport.send(robotId("nobody"), message("hello?"))).resolves.toBeUndefined();
+  test("drops a message to an unknown robot without throwing", async () => {
+    await expect(a.transport.send(robotId("unknown"), message("hello?"))).resolves.toBeUndefined();
     await deliver(message("still works"));
     expect(b.texts()).toContain("still works");
   });
 
-  test("refuses a message that is too large and delivers nothing of it", async () => {
+  test("rejects an oversized message without delivering any part of it", async () => {
     const large = new Uint8Array(MESSAGE_BYTES_MAX + 1);
     await expect(a.transport.send(b.id, large)).rejects.toThrow(RangeError);
     await deliver(message("next"));
     expect(new Set(b.texts())).toEqual(new Set(["next"]));
   });
 
-  test("a sender may change its array once it was sent, and a receiver the one it got", async () => {
+  test("does not share buffers between sender and receiver", async () => {
     const bytes = message("original");
     await a.transport.send(b.id, bytes);
     bytes.fill(0);
     await settle(b, 1);
-    expect(b.texts()).toEqual(due(bench, ["original"], b.texts()));
+    expect(b.texts()).toEqual(expectedMessages(harness, ["original"], b.texts()));
     const kept = message("kept");
     (await deliver(kept)).fill(0);
     expect(kept).toEqual(message("kept"));
   });
 
-  test("rejects what is sent after close with TransportClosed", async () => {
+  test("send() rejects with TransportClosedError after close()", async () => {
     await a.transport.close();
-    await expect(a.transport.send(b.id, message("late"))).rejects.toThrow(TransportClosed);
+    await expect(a.transport.send(b.id, message("late"))).rejects.toThrow(TransportClosedError);
   });
 
-  test("closes again without complaint, also before it was started", async () => {
+  test("close() is idempotent and works before start()", async () => {
     await a.transport.close();
     await expect(a.transport.close()).resolves.toBeUndefined();
-    const unstarted = await bench.transport(robotId("c"));
+    const unstarted = await harness.transport(robotId("c"));
     await unstarted.close();
     await expect(unstarted.close()).resolves.toBeUndefined();
   });
 
-  test("settles every send that is on its way when it is closed", async () => {
-    const sends = numbered("m", 500).map((text) => a.transport.send(b.id, message(text)));
+  test("settles all pending sends on close()", async () => {
+    const sends = numberedTexts("m", 500).map((text) => a.transport.send(b.id, message(text)));
     const closing = a.transport.close();
     const settled = await Promise.allSettled(sends);
     await closing;
     const reasons = settled.flatMap((send) => (send.status === "rejected" ? [send.reason] : []));
-    expect(reasons.filter((reason) => !(reason instanceof TransportClosed))).toEqual([]);
+    expect(reasons.filter((reason) => !(reason instanceof TransportClosedError))).toEqual([]);
   });
 
-  test("delivers nothing to a closed robot, and what was sent meanwhile to its next life", async () => {
+  test("stops delivering after close() and, if lossless, delivers the backlog after a restart", async () => {
     await b.transport.close();
-    await sendAll(a, b.id, numbered("m", 20));
-    // By the time a later message is elsewhere, these had their chance to be delivered too soon.
-    await deliver(message("elsewhere"), await join(bench, "c"));
+    await sendAll(a, b.id, numberedTexts("m", 20));
+    // Wait for a later message to another robot, so that any premature delivery has happened.
+    await deliver(message("elsewhere"), await join(harness, "c"));
     const firstGeneration = b;
-    b = await join(bench, "b");
+    b = await join(harness, "b");
     await settle(b, 20);
-    expect(b.texts()).toEqual(due(bench, numbered("m", 20), b.texts()));
+    expect(b.texts()).toEqual(expectedMessages(harness, numberedTexts("m", 20), b.texts()));
     expect(firstGeneration.received).toEqual([]);
   });
 
-  test("never delivers a forgotten message to a later life", async () => {
+  test("never redelivers a discarded message after a restart", async () => {
     await deliver(message("poison"));
-    await Promise.all(b.sources.map((source) => b.transport.forget(source)));
+    await Promise.all(b.sources.map((source) => b.transport.discard(source)));
     await b.transport.close();
-    b = await join(bench, "b");
+    b = await join(harness, "b");
     await deliver(message("after"));
-    expect(b.texts()).toEqual(due(bench, ["after"], b.texts()));
+    expect(b.texts()).toEqual(expectedMessages(harness, ["after"], b.texts()));
   });
 
-  test("a flood of a robot that does not read is lost with notice, in bounded memory", async () => {
+  test("bounds the backlog for a robot that is not reading and reports the overflow as lost", async () => {
     await b.transport.close();
     let sent = 0;
     while (a.lost() === 0) {
-      expect(sent, "messages without a loss").toBeLessThanOrEqual(bench.unreadMessagesMax);
-      await sendAll(a, b.id, numbered("flood", FLOOD_STEP));
+      expect(sent, "messages without a loss").toBeLessThanOrEqual(harness.unreadMessagesMax);
+      await sendAll(a, b.id, numberedTexts("flood", FLOOD_STEP));
       sent += FLOOD_STEP;
     }
-    // Nothing of what comes on top is kept.
+    // Every further message is dropped.
     const lostBefore = a.lost();
-    await sendAll(a, b.id, numbered("more", FLOOD_STEP));
+    await sendAll(a, b.id, numberedTexts("more", FLOOD_STEP));
     expect(a.lost() - lostBefore).toBe(FLOOD_STEP);
-    b = await join(bench, "b");
+    b = await join(harness, "b");
     await settle(b, sent + FLOOD_STEP - a.lost());
-    expect(b.received.length).toBeLessThanOrEqual(bench.unreadMessagesMax + 1);
-    // Once it reads, it is reached again.
+    expect(b.received.length).toBeLessThanOrEqual(harness.unreadMessagesMax + 1);
+    // Delivery resumes once the robot starts reading.
     await deliver(message("welcome back"));
     expect(b.texts()).toContain("welcome back");
   });

@@ -1,76 +1,89 @@
 /**
- * Messages between processes over datagrams, without anything in the middle: each arrives once although
- * datagrams get lost, in no certain order, as long as both lives last.
+ * Reliable, unordered peer-to-peer messaging over datagrams. Each message is delivered exactly once
+ * despite packet loss, provided that both peers stay reachable and neither restarts.
  *
  * @module
  */
 import { randomBytes } from "node:crypto";
-import { generationName } from "../../crdt/lives.ts";
+import { generationName } from "../../crdt/generations.ts";
 import { type RobotId, robotId } from "../../engine/ids.ts";
-import { newGeneration } from "../../engine/life_number.ts";
+import { newGeneration } from "../../engine/generation.ts";
 import { monotonicNowMs, REAL_TIME } from "../../platform/clock.ts";
 import { sleep } from "../../platform/deadline.ts";
 import { UserError } from "../../platform/user_error.ts";
 import {
   MESSAGE_BYTES_MAX,
-  oversize,
+  messageTooLargeError,
   type SendOptions,
   type Transport,
-  TransportClosed,
+  TransportClosedError,
   type TransportHandlers,
 } from "../transport.ts";
 import { Endpoint, type PeerInfo } from "./endpoint.ts";
 import { type ClusterSecret, Keyring } from "./keyring.ts";
 import type { Link } from "./link.ts";
-import { RETRY_DEFAULTS, type RetryOptions } from "./pace.ts";
+import { RETRY_DEFAULTS, type RetryOptions } from "./congestion.ts";
 
-/** Carries datagrams between addresses, and may lose, double and reorder them. */
+/** A carrier of datagrams between addresses. It may drop, duplicate and reorder them. */
 export interface DatagramMedium extends Transport {
-  /** Where others reach this process. */
+  /** Address advertised to peers. */
   readonly address: string;
-  /** Whether only processes of this machine do. */
+  /** Whether the address is reachable only from this machine. */
   readonly isLocal: boolean;
-  /** Says where datagrams to `id` go from now on. */
+  /** Sets the address to which datagrams for `id` are sent. */
   route(id: RobotId, address: string): void;
   /**
-   * Calls `use` with the one way to write `address`: at once, or later for a name that exists.
+   * Calls `use` with the canonical form of `address`, either immediately or after a successful DNS
+   * lookup.
    *
-   * @throws RangeError for what is no address.
+   * @throws InvalidValueError if the address is malformed.
    */
-  resolve(address: string, use: (known: string) => void): void;
+  resolve(address: string, use: (resolved: string) => void): void;
 }
 
+/** Options shared by the UDP and HTTP transports. */
 export interface DatagramTransportOptions {
-  /** Another one for each life of this robot. @default greater than those of earlier ones: {@linkcode generationName} */
+  /**
+   * Name that is unique to each start of this node.
+   *
+   * @default a name that sorts after earlier ones; see {@linkcode generationName}
+   */
   readonly generation?: string;
   /**
-   * Keys that all have: the first one seals, all of them open. 32 random bytes each, or a text that nobody can
-   * guess.
+   * Encryption keys shared by all nodes. The first key encrypts, and all keys decrypt. Each is 32
+   * random bytes or a passphrase of at least 12 characters.
    *
-   * @default none: nothing is secret
+   * @default [] (no encryption)
    */
   readonly keys?: readonly ClusterSecret[];
-  /** Whether others than this machine's processes may talk to it without a key. @default false */
+  /** Allows a non-loopback address without encryption. @default false */
   readonly insecure?: boolean;
+  /** Retransmission timeouts and retry limit. */
   readonly retry?: RetryOptions;
-  /** Puts something between protocol and medium, such as the fault layer. */
+  /** Wraps the underlying datagram medium, for example to inject faults. @default no wrapper */
   readonly through?: (datagrams: Transport) => Transport;
 }
 
-/** How long what is on its way is still repeated after the end. */
+/** How long `close()` keeps retransmitting unacknowledged messages. */
 const LINGER_MS = 250;
 
-const LOOK_EVERY_MS = 2;
+const POLL_INTERVAL_MS = 2;
 
 const SENT = Promise.resolve();
 
+/**
+ * A transport that adds handshakes, retransmission, fragmentation and optional AES-256-GCM
+ * encryption to a datagram medium.
+ */
 export class DatagramTransport implements Transport {
+  /** The local node ID. */
   readonly self: RobotId;
+  /** Name that is unique to this start of the node. */
   readonly generation: string;
-  /** Where others reach it. */
+  /** Address advertised to peers. */
   readonly address: string;
-  /** Can be changed at any time. */
-  readonly keys: Keyring;
+  /** Encryption keys, which can be rotated at any time. */
+  readonly keyring: Keyring;
   readonly #carrier: DatagramMedium;
   readonly #medium: Transport;
   readonly #endpoint: Endpoint;
@@ -79,9 +92,10 @@ export class DatagramTransport implements Transport {
   #closing: Promise<void> | undefined;
 
   /**
-   * @param carrier Is closed with this transport.
-   * @throws RangeError for a key of another length.
-   * @throws UserError without a key, unless only this machine can reach it or `insecure` says so.
+   * @param carrier The underlying medium. It is closed with this transport.
+   * @throws InvalidValueError if a key has an invalid length.
+   * @throws KeyRequiredError if the address is not loopback and neither `keys` nor `insecure` is
+   *   set.
    */
   constructor(carrier: DatagramMedium, options: DatagramTransportOptions = {}) {
     const { retry, insecure = false, through } = options;
@@ -90,10 +104,10 @@ export class DatagramTransport implements Transport {
       options.generation ??
       generationName({ id: this.self, generation: newGeneration(Date.now(), Math.random) });
     this.address = carrier.address;
-    this.keys = new Keyring(options.keys);
-    if (!carrier.isLocal && !this.keys.first.isSecret && !insecure) {
-      throw new UserError(
-        `cannot let other machines reach ${this.address} without a cluster key or "insecure: true"`,
+    this.keyring = new Keyring(options.keys);
+    if (!carrier.isLocal && !this.keyring.first.isEncrypted && !insecure) {
+      throw new KeyRequiredError(
+        `cannot listen on non-loopback address ${this.address}: set a cluster key or "insecure: true"`,
       );
     }
     this.#carrier = carrier;
@@ -102,7 +116,7 @@ export class DatagramTransport implements Transport {
       self: this.self,
       generation: this.generation,
       environment: REAL_TIME,
-      keys: this.keys,
+      keys: this.keyring,
       retry: { ...RETRY_DEFAULTS, ...retry },
       randomBytes,
       transmit: (datagram, address, to) => {
@@ -113,15 +127,19 @@ export class DatagramTransport implements Transport {
         message: (bytes, source) => this.#handlers?.message(bytes, source),
         lost: (...loss) => this.#handlers?.lost(...loss),
       },
-      met: (peer) => {
+      onPeer: (peer) => {
         for (const listener of this.#listeners) listener(peer);
       },
     });
   }
 
-  /** The source of a message is the name of its sender. */
+  /**
+   * Starts delivering messages. The source of each message is the sender's ID.
+   *
+   * @throws TransportClosedError if the transport is closed.
+   */
   start(handlers: TransportHandlers): Promise<void> {
-    if (this.#closing) return Promise.reject(new TransportClosed(this.self));
+    if (this.#closing) return Promise.reject(new TransportClosedError(this.self));
     this.#handlers = handlers;
     return this.#medium.start({
       message: (datagram, address) => void this.receive(datagram, address),
@@ -130,55 +148,77 @@ export class DatagramTransport implements Transport {
     });
   }
 
+  /**
+   * Queues a message for `to`. Await the result to respect backpressure; it does not confirm
+   * delivery.
+   *
+   * @throws InvalidValueError if the message exceeds 128 KiB.
+   * @throws TransportClosedError if the transport is closed.
+   */
   send(to: RobotId, bytes: Uint8Array, options?: SendOptions): Promise<void> {
-    if (this.#closing) return Promise.reject(new TransportClosed(this.self));
-    if (bytes.length > MESSAGE_BYTES_MAX) return Promise.reject(oversize(bytes.length));
-    return this.#endpoint.send(to, bytes, options?.once) ?? SENT;
+    if (this.#closing) return Promise.reject(new TransportClosedError(this.self));
+    if (bytes.length > MESSAGE_BYTES_MAX) return Promise.reject(messageTooLargeError(bytes.length));
+    return this.#endpoint.send(to, bytes, options?.unreliable) ?? SENT;
   }
 
-  /** There is nothing to do: what was sent to one life is never repeated to another. */
-  forget(): Promise<void> {
+  /** Does nothing: messages are never redelivered after a restart. */
+  discard(): Promise<void> {
     return Promise.resolve();
   }
 
-  /** Finds out who is at an address. Whoever answers is told to {@linkcode onPeer}. */
-  greet(address: string): void {
-    this.#resolve(address, (known) => this.#endpoint.greet(known));
+  /**
+   * Starts a handshake with `address`. The peer's identity is reported through {@linkcode onPeer}.
+   *
+   * @throws InvalidValueError if the address is malformed.
+   */
+  connect(address: string): void {
+    this.#resolve(address, (resolved) => this.#endpoint.connect(resolved));
   }
 
-  /** Notes where a peer is according to others. */
-  learn(id: string, address: string): void {
+  /**
+   * Records the address of peer `id`, so that messages can be sent to it.
+   *
+   * @throws InvalidValueError if the ID or address is malformed.
+   */
+  setAddress(id: string, address: string): void {
     const peer = robotId(id);
-    this.#resolve(address, (known) => this.#endpoint.learn(peer, known));
+    this.#resolve(address, (resolved) => this.#endpoint.setAddress(peer, resolved));
   }
 
-  /** Hears of whoever answers a greeting or greets, also when it returns as another life or from elsewhere. */
+  /** Adds a listener that is called when a peer first connects, restarts or changes address. */
   onPeer(listener: (peer: PeerInfo) => void): void {
     this.#listeners.add(listener);
   }
 
-  /** What was sent before still has its chance, for a moment. */
+  /** Closes the transport after waiting up to 250 ms for pending acknowledgments. Idempotent. */
   close(): Promise<void> {
     return (this.#closing ??= this.#close());
   }
 
-  /** Takes in a datagram; returns the link to the peer that it is from. */
+  /** Handles an incoming datagram and returns the sender's link if it is authenticated. */
   protected receive(datagram: Uint8Array, address: string): Link | undefined {
     return this.#endpoint.receive(datagram, address);
   }
 
-  #resolve(address: string, use: (known: string) => void): void {
-    this.#carrier.resolve(address, (known) => {
-      if (!this.#closing) use(known);
+  #resolve(address: string, use: (resolved: string) => void): void {
+    this.#carrier.resolve(address, (resolved) => {
+      if (!this.#closing) use(resolved);
     });
   }
 
   async #close(): Promise<void> {
     this.#handlers = undefined;
-    this.#endpoint.leave();
+    this.#endpoint.stopReceiving();
     const endMs = monotonicNowMs() + LINGER_MS;
-    while (this.#endpoint.isBusy && monotonicNowMs() < endMs) await sleep(LOOK_EVERY_MS);
+    while (this.#endpoint.isBusy && monotonicNowMs() < endMs) await sleep(POLL_INTERVAL_MS);
     this.#endpoint.close();
     await this.#medium.close();
   }
+}
+
+/** A transport was given a non-loopback address without `keys` or `insecure: true`. */
+export class KeyRequiredError extends UserError {
+  override readonly name = "KeyRequiredError";
+  /** Stable identifier of this error. */
+  readonly code = "ERR_KEY_REQUIRED";
 }

@@ -1,6 +1,6 @@
 /**
- * One robot among its peers: where they are, and messages that arrive in spite of lost datagrams. It has no
- * socket: datagrams, time, chance and timers are given, so the same code runs in virtual time.
+ * The protocol state of one node: its peers, their addresses, sessions and reliable links. Performs
+ * no I/O; the network, clock, randomness and timers are injected, so it also runs in virtual time.
  *
  * @module
  */
@@ -11,66 +11,72 @@ import { Link } from "./link.ts";
 import { DATAGRAM_BYTES_MAX } from "./segment.ts";
 import type { Session } from "./session.ts";
 
-/** Names that are remembered. For one more the one that was silent longest is forgotten. */
+/** Maximum number of tracked peers. Beyond this, the least recently seen peer is evicted. */
 const PEERS_MAX = 2048;
 
-/** Sessions with one peer: while a new one begins, datagrams of the last ones are on their way. */
-const SESSIONS_EACH_MAX = 3;
+/**
+ * Sessions kept per peer. Datagrams of older sessions may still be in flight when a new one starts.
+ */
+const SESSIONS_PER_PEER_MAX = 3;
 
-/** After as many greetings in vain nobody has to wait before sending more. */
-const GREETINGS_PATIENT = 3;
+/** Number of failed handshake attempts after which senders are released from backpressure. */
+const UNREACHABLE_AFTER_ATTEMPTS = 3;
 
-/** Who answers at an address. */
+/** Identity of a peer that completed a handshake. */
 export interface PeerInfo {
+  /** The peer's node ID. */
   readonly id: RobotId;
-  /** The name of its present life. */
+  /** Name of the peer's current generation. */
   readonly generation: string;
+  /** The address the peer responded from. */
   readonly address: string;
 }
 
 export interface EndpointOptions extends HandshakesOptions {
   readonly handlers: Pick<TransportHandlers, "message" | "lost">;
-  /** A peer answers for the first time, as another life, or from another address. */
-  readonly met: (peer: PeerInfo) => void;
+  /** Called when a peer first connects, restarts or changes address. */
+  readonly onPeer: (peer: PeerInfo) => void;
 }
 
 interface Peer {
   readonly id: RobotId;
   readonly link: Link;
   generation: string | undefined;
-  /** Where it was heard, if it was, and where it is according to others. */
+  /** The peer's last known source address. `hint` is the address reported by other nodes. */
   address: string;
   hint: string;
-  /** Latest first. */
+  /** Sessions with this peer, newest first. */
   sessions: Session[];
-  isGreeted: boolean;
-  heardAtMs: number;
+  isConnecting: boolean;
+  lastSeenMs: number;
 }
 
 export class Endpoint {
   readonly #options: EndpointOptions;
   readonly #handshakes: Handshakes;
   readonly #peers = new Map<RobotId, Peer>();
-  /** No segment to a forgotten peer had this number. */
+  /** Initial sequence number for new links, above any number used with an evicted peer. */
   #firstSegment = 0;
   #isClosing = false;
 
   constructor(options: EndpointOptions) {
     this.#options = options;
-    this.#handshakes = new Handshakes(options, (session, address) => this.#begin(session, address));
+    this.#handshakes = new Handshakes(options, (session, address) =>
+      this.#onEstablished(session, address),
+    );
     options.keys.watch((first) => {
       for (const peer of this.#peers.values()) {
-        if (peer.sessions.length > 0 && peer.sessions[0]!.key !== first) this.#greet(peer);
+        if (peer.sessions.length > 0 && peer.sessions[0]!.key !== first) this.#connect(peer);
       }
     });
   }
 
   /**
-   * Sends a message, which is lost if nobody knows where `to` is.
+   * Sends a message, or reports it as lost if the address of `to` is unknown.
    *
-   * @returns When to send more, if not at once.
+   * @returns A promise to await before sending more, or `undefined` if there is no backpressure.
    */
-  send(to: RobotId, message: Uint8Array, once = false): Promise<void> | undefined {
+  send(to: RobotId, message: Uint8Array, unreliable = false): Promise<void> | undefined {
     const { self, environment, handlers } = this.#options;
     const peer = this.#peers.get(to);
     if (to === self) {
@@ -78,92 +84,93 @@ export class Endpoint {
       environment.after(0, () => handlers.message(copy, self));
     } else if (peer === undefined) {
       handlers.lost(to, 1, "unreachable");
-    } else if (!once || !peer.link.sendOnce(message)) {
+    } else if (!unreliable || !peer.link.sendUnreliable(message)) {
       if (!peer.link.send(message)) handlers.lost(to, 1, "outbox-full");
-      if (peer.sessions.length === 0) this.#greet(peer);
+      if (peer.sessions.length === 0) this.#connect(peer);
       return peer.link.drained();
     }
     return undefined;
   }
 
-  /** Finds out who is at an address. */
-  greet(address: string): void {
-    const places = [address];
-    if (!this.#handshakes.isGreeted(address)) this.#handshakes.greet({ places: () => places });
+  /** Starts a handshake with `address` unless one is in progress. */
+  connect(address: string): void {
+    const addresses = [address];
+    if (!this.#handshakes.isConnecting(address))
+      this.#handshakes.connect({ addresses: () => addresses });
   }
 
-  /** Notes where a peer is according to others, and asks there if that is news. */
-  learn(id: RobotId, address: string): void {
+  /** Records a peer's reported address and starts a handshake if it has changed. */
+  setAddress(id: RobotId, address: string): void {
     if (id === this.#options.self) return;
     const peer = this.#peer(id, address);
-    const isNews = address !== peer.address && address !== peer.hint;
+    const isNewAddress = address !== peer.address && address !== peer.hint;
     peer.hint = address;
-    if (isNews) this.#greet(peer);
+    if (isNewAddress) this.#connect(peer);
   }
 
-  /** Takes in a datagram, whatever it is. Returns the link to the peer that it is from, if it has proved that. */
+  /** Handles an untrusted datagram and returns the sender's link if it is authenticated. */
   receive(datagram: Uint8Array, address: string): Link | undefined {
     if (datagram.length > DATAGRAM_BYTES_MAX) return undefined;
     const [session, content] = this.#handshakes.receive(datagram, address) ?? [];
     const peer = session && this.#peers.get(session.peer.id);
     if (peer === undefined || content === undefined) return undefined;
-    peer.heardAtMs = this.#options.environment.nowMs();
-    if (session === peer.sessions[0] && address !== peer.address) this.#meet(peer, address);
+    peer.lastSeenMs = this.#options.environment.nowMs();
+    if (session === peer.sessions[0] && address !== peer.address) this.#reportPeer(peer, address);
     peer.link.receive(content, this.#isClosing);
     return peer.link;
   }
 
-  /** Whether somebody who answers has not got everything yet. */
+  /** Whether any responsive peer has unacknowledged messages. */
   get isBusy(): boolean {
     return [...this.#peers.values()].some(({ link }) => link.isBusy);
   }
 
-  /** From now on no message is taken in; what is on its way is still repeated. */
-  leave(): void {
+  /** Stops delivering incoming messages, but keeps retransmitting outgoing ones. */
+  stopReceiving(): void {
     this.#isClosing = true;
   }
 
-  /** Ends all timers. */
+  /** Cancels all timers. */
   close(): void {
     this.#handshakes.close();
     for (const { link } of this.#peers.values()) link.close();
   }
 
-  #begin(session: Session, address: string): void {
+  #onEstablished(session: Session, address: string): void {
     const { id, generation } = session.peer;
     const peer = this.#peer(id, address);
     const isOtherGeneration = peer.generation !== generation;
-    if (isOtherGeneration && peer.generation !== undefined) this.#lost(id, peer.link.renew());
-    const [kept, ended] = [isOtherGeneration ? 0 : SESSIONS_EACH_MAX - 1, peer.sessions];
+    if (isOtherGeneration && peer.generation !== undefined) this.#lost(id, peer.link.reset());
+    const [kept, ended] = [isOtherGeneration ? 0 : SESSIONS_PER_PEER_MAX - 1, peer.sessions];
     peer.sessions = [session, ...ended.splice(0, kept)];
     for (const old of ended) this.#handshakes.end(old);
     peer.generation = generation;
-    peer.isGreeted = false;
-    if (isOtherGeneration || address !== peer.address) this.#meet(peer, address);
-    // The one who has greeted must show that it lives, even if it has nothing to say.
-    peer.link.open(session.isGreeter);
+    peer.isConnecting = false;
+    if (isOtherGeneration || address !== peer.address) this.#reportPeer(peer, address);
+    // The initiator must send a datagram to complete the handshake, even if it has no data.
+    peer.link.open(session.isInitiator);
   }
 
-  #meet(peer: Peer, address: string): void {
+  #reportPeer(peer: Peer, address: string): void {
     peer.address = address;
-    this.#options.met({ id: peer.id, generation: peer.generation!, address });
+    this.#options.onPeer({ id: peer.id, generation: peer.generation!, address });
   }
 
-  /** Asks a peer that has no session, or does not answer, whether it is there. */
-  #greet(peer: Peer): void {
-    if (peer.isGreeted) return;
-    peer.isGreeted = true;
-    this.#handshakes.greet({
-      places: () => [peer.address, peer.hint],
+  /** Starts a handshake with a peer that has no usable session or has stopped responding. */
+  #connect(peer: Peer): void {
+    if (peer.isConnecting) return;
+    peer.isConnecting = true;
+    this.#handshakes.connect({
+      addresses: () => [peer.address, peer.hint],
       to: peer.id,
-      unanswered: (tries, isLast) => {
-        if (tries === GREETINGS_PATIENT) peer.link.absent();
+      onTimeout: (attempts, isLast) => {
+        if (attempts === UNREACHABLE_AFTER_ATTEMPTS) peer.link.markUnreachable();
         if (!isLast) return;
-        peer.isGreeted = false;
-        // That alone says little: the peer may not know the key yet.
+        peer.isConnecting = false;
+        // A failed handshake does not prove that the peer is down: it may not have the new key yet.
         const { outgoing } = peer.link;
-        const isHeard = peer.sessions.length > 0 && outgoing.triesInVain === 0;
-        if (!isHeard) this.#lost(peer.id, outgoing.drop("all"));
+        const isResponsive = peer.sessions.length > 0 && outgoing.failedAttempts === 0;
+        if (!isResponsive) this.#lost(peer.id, outgoing.drop("all"));
       },
     });
   }
@@ -175,7 +182,7 @@ export class Endpoint {
   #peer(id: RobotId, address: string): Peer {
     const known = this.#peers.get(id);
     if (known !== undefined) return known;
-    if (this.#peers.size >= PEERS_MAX) this.#forgetOne();
+    if (this.#peers.size >= PEERS_MAX) this.#evictPeer();
     const { environment, retry, handlers, transmit } = this.#options;
     const link = new Link({
       environment,
@@ -183,22 +190,22 @@ export class Endpoint {
       first: this.#firstSegment,
       transmit: (content) => transmit(peer.sessions[0]!.seal(content), peer.address, id),
       deliver: (message) => handlers.message(message, id),
-      doubt: () => this.#greet(peer),
+      onUnresponsive: () => this.#connect(peer),
     });
-    const places = { generation: undefined, address, hint: address };
-    const history = { sessions: [], isGreeted: false, heardAtMs: environment.nowMs() };
-    const peer: Peer = { id, link, ...places, ...history };
+    const addresses = { generation: undefined, address, hint: address };
+    const history = { sessions: [], isConnecting: false, lastSeenMs: environment.nowMs() };
+    const peer: Peer = { id, link, ...addresses, ...history };
     this.#peers.set(id, peer);
     return peer;
   }
 
-  #forgetOne(): void {
+  #evictPeer(): void {
     const peers = [...this.#peers.values()];
-    const silent = peers.reduce((a, b) => (b.heardAtMs < a.heardAtMs ? b : a));
-    silent.link.close();
-    for (const session of silent.sessions) this.#handshakes.end(session);
-    this.#lost(silent.id, silent.link.outgoing.drop("all"));
-    this.#firstSegment = Math.max(this.#firstSegment, silent.link.outgoing.next);
-    this.#peers.delete(silent.id);
+    const oldest = peers.reduce((a, b) => (b.lastSeenMs < a.lastSeenMs ? b : a));
+    oldest.link.close();
+    for (const session of oldest.sessions) this.#handshakes.end(session);
+    this.#lost(oldest.id, oldest.link.outgoing.drop("all"));
+    this.#firstSegment = Math.max(this.#firstSegment, oldest.link.outgoing.next);
+    this.#peers.delete(oldest.id);
   }
 }

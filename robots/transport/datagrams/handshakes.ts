@@ -1,120 +1,131 @@
 /**
- * How a robot and its peers agree on sessions. A greeting is answered but proves nothing, because it may be
- * an old one: a session begins with the answer for the one who greeted, and with the first datagram in it
- * for the other one.
+ * Session establishment. A HELLO always gets a reply but proves nothing, since it may be a replay.
+ * The initiator considers the session established on the reply, and the responder on the first data
+ * datagram.
  *
  * @module
  */
 import type { RobotId } from "../../engine/ids.ts";
 import { randomBelow } from "../../engine/random.ts";
-import type { Cancel, Environment } from "../../engine/surroundings.ts";
+import type { Cancel, Environment } from "../../engine/environment.ts";
 import type { Keyring } from "./keyring.ts";
-import type { RetryOptions } from "./pace.ts";
+import type { RetryOptions } from "./congestion.ts";
 import { type ClusterKey, NONCE_BYTES } from "./seal.ts";
 import {
-  ANSWER,
+  HELLO_REPLY,
   DATA,
-  GREETING,
-  type Introduction,
-  openIntroduction,
-  sealIntroduction,
+  HELLO,
+  type Hello,
+  openHello,
+  sealHello,
   SECRET_BYTES,
   Session,
   tokenOf,
 } from "./session.ts";
 
-/** Sessions that a greeting has begun and nobody has gone on with. */
-const UNPROVEN_MAX = 1024;
+/** Maximum number of half-open handshakes. */
+const HALF_OPEN_MAX = 1024;
 
-/** Greetings that wait for an answer when one more stranger is greeted. */
-const GREETINGS_MAX = 256;
+/**
+ * Limit on pending handshakes beyond which datagrams from unknown senders no longer trigger one.
+ */
+const PENDING_MAX = 256;
 
-/** A greeting is repeated rarely and is small: so it is repeated in several datagrams at once. */
+/**
+ * Copies of a HELLO sent on each retry. Retries are infrequent and small, so redundancy is cheap.
+ */
 const COPIES = 3;
 
-/** Whoever is to be joined through may be started later, and should not be found much later. */
-const STRANGER_MS_MAX = 1000;
+/** Maximum retry delay for unidentified peers, so that a seed that starts late is found quickly. */
+const SEED_RETRY_MS_MAX = 1000;
 
 export interface HandshakesOptions {
   readonly self: RobotId;
-  /** Another one for each life of this robot. */
+  /** Name that is unique to each start of this node. */
   readonly generation: string;
   readonly environment: Environment;
   readonly keys: Keyring;
   readonly retry: Required<RetryOptions>;
-  /** Bytes that nobody can guess. */
+  /** Returns cryptographically secure random bytes. */
   readonly randomBytes: (count: number) => Uint8Array;
-  /** Sends a datagram; `to` is known unless a stranger is greeted. */
+  /** Sends a datagram. `to` is undefined if the peer's ID is not known yet. */
   readonly transmit: (datagram: Uint8Array, address: string, to: RobotId | undefined) => void;
 }
 
-export interface GreetingOptions {
-  /** Where to ask; it may change between tries. */
-  readonly places: () => readonly string[];
-  /** Absent for a stranger. */
+export interface ConnectOptions {
+  /** Returns the addresses to try, which may change between attempts. */
+  readonly addresses: () => readonly string[];
+  /** The peer's ID, if known. */
   readonly to?: RobotId;
-  /** @default as often as the options of retransmission say */
+  /** Maximum number of attempts. @default retry.retriesMax + 1 */
   readonly triesMax?: number;
-  /** So many tries were in vain. After the last one nobody is asked again. */
-  readonly unanswered?: (tries: number, isLast: boolean) => void;
+  /** Called after each attempt that times out, with the number of attempts so far. */
+  readonly onTimeout?: (tries: number, isLast: boolean) => void;
 }
 
-interface Greeting extends GreetingOptions {
-  readonly mine: Introduction;
+interface PendingHandshake extends ConnectOptions {
+  readonly local: Hello;
   cancel: Cancel;
 }
 
 export class Handshakes {
   readonly #options: HandshakesOptions;
-  readonly #begun: (session: Session, address: string) => void;
-  /** By token, as greetings. */
+  readonly #onEstablished: (session: Session, address: string) => void;
+  /** Sessions keyed by local token. Pending handshakes share the same token space. */
   readonly #sessions = new Map<number, Session>();
-  /** Oldest first. */
-  readonly #unproven = new Set<Session>();
-  readonly #greetings = new Map<number, Greeting>();
+  /** Half-open sessions, oldest first. */
+  readonly #halfOpen = new Set<Session>();
+  readonly #pending = new Map<number, PendingHandshake>();
 
-  /** @param begun Hears of each session once both lives have proved that they live. */
-  constructor(options: HandshakesOptions, begun: (session: Session, address: string) => void) {
+  /**
+   * @param onEstablished Called for each session once the handshake is known not to be a replay.
+   */
+  constructor(
+    options: HandshakesOptions,
+    onEstablished: (session: Session, address: string) => void,
+  ) {
     this.#options = options;
-    this.#begun = begun;
+    this.#onEstablished = onEstablished;
   }
 
-  /** Asks who is there until somebody answers. */
-  greet(options: GreetingOptions): void {
+  /** Sends HELLO with exponential backoff until a peer replies or the attempts run out. */
+  connect(options: ConnectOptions): void {
     const { environment, keys, retry, randomBytes, transmit } = this.#options;
-    const { places, to, triesMax = retry.retriesMax + 1, unanswered } = options;
-    const greeting: Greeting = { ...options, mine: this.#introduction(), cancel: () => {} };
-    this.#greetings.set(greeting.mine.token, greeting);
+    const { addresses, to, triesMax = retry.retriesMax + 1, onTimeout } = options;
+    const handshake: PendingHandshake = {
+      ...options,
+      local: this.#createHello(),
+      cancel: () => {},
+    };
+    this.#pending.set(handshake.local.token, handshake);
     const attempt = (tries: number): void => {
       const isLast = tries >= triesMax;
-      if (isLast) this.#greetings.delete(greeting.mine.token);
-      if (tries > 0) unanswered?.(tries, isLast);
+      if (isLast) this.#pending.delete(handshake.local.token);
+      if (tries > 0) onTimeout?.(tries, isLast);
       if (isLast) return;
-      for (const place of new Set(places())) {
+      for (const address of new Set(addresses())) {
         for (let copy = 0; copy < (tries === 0 ? 1 : COPIES); copy++) {
-          transmit(
-            sealIntroduction(keys.first, randomBytes(NONCE_BYTES), greeting.mine),
-            place,
-            to,
-          );
+          transmit(sealHello(keys.first, randomBytes(NONCE_BYTES), handshake.local), address, to);
         }
       }
-      const mostMs = to === undefined ? STRANGER_MS_MAX : retry.timeoutMsMax;
-      const delayMs = Math.min(mostMs, retry.firstTimeoutMs * 2 ** tries);
-      greeting.cancel = environment.after(delayMs, () => attempt(tries + 1));
+      const maxDelayMs = to === undefined ? SEED_RETRY_MS_MAX : retry.timeoutMsMax;
+      const delayMs = Math.min(maxDelayMs, retry.firstTimeoutMs * 2 ** tries);
+      handshake.cancel = environment.after(delayMs, () => attempt(tries + 1));
     };
     attempt(0);
   }
 
-  /** Whether somebody at this address is being asked. */
-  isGreeted(address: string): boolean {
-    return [...this.#greetings.values()].some((each) => each.places().includes(address));
+  /** Returns whether a handshake with `address` is in progress. */
+  isConnecting(address: string): boolean {
+    return [...this.#pending.values()].some((each) => each.addresses().includes(address));
   }
 
-  /** Takes in a greeting or an answer, or the content of another datagram, which it returns. */
+  /**
+   * Handles a handshake datagram, or decrypts a data datagram and returns its session and content.
+   */
   receive(datagram: Uint8Array, address: string): [Session, Uint8Array] | undefined {
-    if (datagram[0] === GREETING) this.#answer(datagram, address);
-    if (datagram[0] === ANSWER) this.#answered(datagram, address);
+    if (datagram[0] === HELLO) this.#onHello(datagram, address);
+    if (datagram[0] === HELLO_REPLY) this.#onReply(datagram, address);
     return datagram[0] === DATA ? this.#open(datagram, address) : undefined;
   }
 
@@ -123,69 +134,71 @@ export class Handshakes {
   }
 
   close(): void {
-    for (const { cancel } of this.#greetings.values()) cancel();
+    for (const { cancel } of this.#pending.values()) cancel();
   }
 
   #open(datagram: Uint8Array, address: string): [Session, Uint8Array] | undefined {
     const session = this.#sessions.get(tokenOf(datagram));
     if (session === undefined || !this.#options.keys.all.includes(session.key)) {
-      // It may be for an earlier life of this robot, or under a key that is gone: the sender should know.
-      const places = [address];
-      const hasRoom = this.#greetings.size < GREETINGS_MAX;
-      if (hasRoom && !this.isGreeted(address)) this.greet({ places: () => places, triesMax: 1 });
+      // The sender may be using a session from before a restart or key removal, so offer a new one.
+      const addresses = [address];
+      const hasCapacity = this.#pending.size < PENDING_MAX;
+      if (hasCapacity && !this.isConnecting(address))
+        this.connect({ addresses: () => addresses, triesMax: 1 });
       return undefined;
     }
     const content = session.open(datagram);
     if (content === undefined) return undefined;
-    if (this.#unproven.delete(session)) this.#begun(session, address);
+    if (this.#halfOpen.delete(session)) this.#onEstablished(session, address);
     return [session, content];
   }
 
-  #answer(datagram: Uint8Array, address: string): void {
-    const [key, theirs] = this.#introduced(datagram) ?? [];
-    if (key === undefined || theirs === undefined) return;
+  #onHello(datagram: Uint8Array, address: string): void {
+    const [key, remote] = this.#openHello(datagram) ?? [];
+    if (key === undefined || remote === undefined) return;
     const { self, generation, randomBytes, transmit } = this.#options;
-    if (theirs.id === self && theirs.generation === generation) {
-      // Either it has greeted itself, or the network has sent a greeting back.
-      if (this.#greetings.get(theirs.token)?.places().includes(address)) this.#ended(theirs.token);
+    if (remote.id === self && remote.generation === generation) {
+      // This node either connected to its own address or had its HELLO reflected by the network.
+      if (this.#pending.get(remote.token)?.addresses().includes(address))
+        this.#removePending(remote.token);
       return;
     }
-    const mine = this.#introduction();
-    const session = new Session({ key, mine, theirs, isGreeter: false });
+    const local = this.#createHello();
+    const session = new Session({ key, local, remote, isInitiator: false });
     this.#sessions.set(session.token, session);
-    this.#unproven.add(session);
-    const [oldest] = this.#unproven;
-    if (this.#unproven.size > UNPROVEN_MAX && this.#unproven.delete(oldest!)) this.end(oldest!);
-    transmit(sealIntroduction(key, randomBytes(NONCE_BYTES), mine, theirs), address, theirs.id);
+    this.#halfOpen.add(session);
+    const [oldest] = this.#halfOpen;
+    if (this.#halfOpen.size > HALF_OPEN_MAX && this.#halfOpen.delete(oldest!)) this.end(oldest!);
+    transmit(sealHello(key, randomBytes(NONCE_BYTES), local, remote), address, remote.id);
   }
 
-  #answered(datagram: Uint8Array, address: string): void {
-    const mine = this.#greetings.get(tokenOf(datagram))?.mine;
-    const [key, theirs] = this.#introduced(datagram, mine?.secret) ?? [];
-    if (mine === undefined || key === undefined || theirs === undefined) return;
-    this.#ended(mine.token);
-    const session = new Session({ key, mine, theirs, isGreeter: true });
+  #onReply(datagram: Uint8Array, address: string): void {
+    const local = this.#pending.get(tokenOf(datagram))?.local;
+    const [key, remote] = this.#openHello(datagram, local?.secret) ?? [];
+    if (local === undefined || key === undefined || remote === undefined) return;
+    this.#removePending(local.token);
+    const session = new Session({ key, local, remote, isInitiator: true });
     this.#sessions.set(session.token, session);
-    this.#begun(session, address);
+    this.#onEstablished(session, address);
   }
 
-  #ended(token: number): void {
-    this.#greetings.get(token)?.cancel();
-    this.#greetings.delete(token);
+  #removePending(token: number): void {
+    this.#pending.get(token)?.cancel();
+    this.#pending.delete(token);
   }
 
-  #introduction(): Introduction {
+  #createHello(): Hello {
     const { self, generation, randomBytes, environment } = this.#options;
     let token: number;
     do token = randomBelow(environment.random, 2 ** 32);
-    while (this.#sessions.has(token) || this.#greetings.has(token));
+    while (this.#sessions.has(token) || this.#pending.has(token));
     return { id: self, generation, token, secret: randomBytes(SECRET_BYTES) };
   }
 
-  #introduced(datagram: Uint8Array, secret?: Uint8Array): [ClusterKey, Introduction] | undefined {
+  #openHello(datagram: Uint8Array, secret?: Uint8Array): [ClusterKey, Hello] | undefined {
     for (const key of this.#options.keys.all) {
-      const theirs = openIntroduction(key, datagram, secret);
-      if (theirs !== undefined) return [key, theirs];
+      const remote = openHello(key, datagram, secret);
+      if (remote !== undefined) return [key, remote];
     }
     return undefined;
   }

@@ -1,54 +1,54 @@
 /**
- * Segments of one peer as they come in: each counts once, and parts are put together.
+ * The receiving side of a link: deduplicates segments and reassembles fragmented messages.
  *
  * @module
  */
 import { zstdDecompressSync } from "node:zlib";
 import { ByteReader, type ByteWriter } from "../../crdt/bytes.ts";
 import { MESSAGE_BYTES_MAX } from "../transport.ts";
-import { SeenNumbers } from "./seen_numbers.ts";
+import { ReplayWindow } from "./replay_window.ts";
 import { ZSTD, type NumberedSegment, PACKED } from "./segment.ts";
 
-/** A message of which not all parts have come. */
-interface Partial {
+/** A partially received message. */
+interface PartialMessage {
   readonly parts: Uint8Array[];
   missing: number;
 }
 
 export class Incoming {
   readonly #deliver: (message: Uint8Array) => void;
-  readonly #seen = new SeenNumbers();
-  /** By the number of their first part. */
-  readonly #partials = new Map<number, Partial>();
+  readonly #seen = new ReplayWindow();
+  /** Incomplete messages, keyed by the sequence number of their first fragment. */
+  readonly #partials = new Map<number, PartialMessage>();
 
   constructor(deliver: (message: Uint8Array) => void) {
     this.#deliver = deliver;
   }
 
   /**
-   * Delivers what `segment` completes, unless it came before.
+   * Delivers any messages that `segment` completes, ignoring duplicates.
    *
-   * @returns Whether it is the next one: of anything else the sender should hear soon.
+   * @returns Whether the segment arrived in order. If not, it should be acknowledged immediately.
    */
-  take(segment: NumberedSegment): boolean {
-    // The sender has given up what is below.
-    this.#seen.raise(segment.first);
+  receive(segment: NumberedSegment): boolean {
+    // The sender will not retransmit anything below `first`.
+    this.#seen.advanceTo(segment.first);
     const isNext = segment.seq === this.#seen.floor;
     if (!this.#seen.add(segment.seq)) return false;
-    this.#seen.settle();
+    this.#seen.advanceToGap();
     if (segment.kind === PACKED) this.unpack(segment.content);
-    else this.#join(segment);
-    // What is incomplete although all its numbers have passed stays so.
+    else this.#reassemble(segment);
+    // Discard incomplete messages whose missing fragments can no longer arrive.
     for (const [start, { parts }] of this.#partials) {
       if (start + parts.length <= this.#seen.floor) this.#partials.delete(start);
     }
     return isNext;
   }
 
-  /** Delivers messages that stand one after the other. */
+  /** Delivers each message in a sequence of length-prefixed messages. */
   unpack(content: Uint8Array): void {
     const reader = new ByteReader(content);
-    while (reader.left > 0) {
+    while (reader.remaining > 0) {
       const message = reader.bytes();
       if (reader.ok) this.#deliver(message);
     }
@@ -62,26 +62,26 @@ export class Incoming {
       .raw(bits);
   }
 
-  #join({ kind, seq, index, count, content }: NumberedSegment): void {
+  #reassemble({ kind, seq, index, count, content }: NumberedSegment): void {
     const start = seq - index;
     let partial = this.#partials.get(start);
     if (partial === undefined) {
       partial = { parts: Array.from({ length: count }), missing: count };
       this.#partials.set(start, partial);
     }
-    // Only a peer that breaks the rules says another count, or numbers that others have.
+    // Only a misbehaving peer sends inconsistent fragment counts or overlapping fragments.
     if (partial.parts.length !== count || partial.parts[index] !== undefined) return;
     partial.parts[index] = content;
     partial.missing -= 1;
     if (partial.missing > 0) return;
     this.#partials.delete(start);
-    const whole = Buffer.concat(partial.parts);
-    const message = kind === ZSTD ? decompressed(whole) : whole;
+    const assembled = Buffer.concat(partial.parts);
+    const message = kind === ZSTD ? decompress(assembled) : assembled;
     if (message !== undefined && message.length <= MESSAGE_BYTES_MAX) this.#deliver(message);
   }
 }
 
-function decompressed(bytes: Uint8Array): Uint8Array | undefined {
+function decompress(bytes: Uint8Array): Uint8Array | undefined {
   try {
     return zstdDecompressSync(bytes, { maxOutputLength: MESSAGE_BYTES_MAX });
   } catch {

@@ -1,79 +1,101 @@
 /**
- * The cluster keys of one robot: the first one seals, all of them open.
+ * A node's encryption keys. The primary key encrypts, and all keys decrypt.
  *
  * @module
  */
 import { scryptSync } from "node:crypto";
+import { InvalidValueError } from "../../errors.ts";
 import { ClusterKey, KEY_BYTES } from "./seal.ts";
 
-/** 32 random bytes, or a text that nobody can guess. */
+/** An encryption key: 32 random bytes, or a strong passphrase of at least 12 characters. */
 export type ClusterSecret = Uint8Array | string;
 
-/** Shorter texts can be found by trying. */
-export const TEXT_LENGTH_MIN = 12;
+/** Minimum passphrase length. Shorter passphrases can be brute-forced. */
+export const PASSPHRASE_LENGTH_MIN = 12;
 
 /**
- * To change the key of a cluster that goes on working, `add` the new one everywhere, then `use` it
- * everywhere, then `remove` the old one everywhere.
+ * A set of encryption keys. To rotate keys without downtime, `add` the new key on every node, then
+ * `use` it on every node, then `remove` the old key on every node.
+ *
+ * Methods that change the keyring throw `InvalidValueError` if a key has an invalid length or the
+ * keyring was created without keys.
  */
 export class Keyring {
   #keys: readonly ClusterKey[];
   #changed: (first: ClusterKey) => void = () => {};
 
   /**
-   * @param keys Without any nothing is secret.
-   * @throws RangeError for a key of another length.
+   * @param keys Initial keys, primary first. If empty, encryption is disabled.
+   * @throws InvalidValueError if a key has an invalid length.
    */
   constructor(keys: readonly ClusterSecret[] = []) {
     this.#keys =
       keys.length === 0 ? [new ClusterKey()] : keys.map((key) => new ClusterKey(bytesOf(key)));
   }
 
+  /** All installed keys, primary first. */
   get all(): readonly ClusterKey[] {
     return this.#keys;
   }
 
+  /** The primary key, used for encryption. */
   get first(): ClusterKey {
     return this.#keys[0]!;
   }
 
-  /** Calls `changed` after every change with the key that seals. */
+  /**
+   * Sets the callback that receives the primary key after each change. Reserved for the transport.
+   */
   watch(changed: (first: ClusterKey) => void): void {
     this.#changed = changed;
   }
 
-  /** Opens what is sealed with `key`, too. */
+  /** Installs `key` for decryption. Does nothing if it is already installed. */
   add(key: ClusterSecret): void {
     const added = this.#find(key);
     if (!this.#keys.includes(added)) this.#set([...this.#keys, added]);
   }
 
-  /** Seals with `key` from now on. @throws RangeError when it was not added: others could not open that. */
+  /**
+   * Makes `key` the primary key.
+   *
+   * @throws InvalidValueError if it has not been added, since peers might be unable to decrypt.
+   */
   use(key: ClusterSecret): void {
     const used = this.#find(key);
     if (!this.#keys.includes(used))
-      throw new RangeError("cannot use a key that was not added: add it at every node first");
+      throw new InvalidValueError(
+        "cannot use a key that was not added: add it on every node first",
+      );
     this.#set([used, ...this.#keys.filter((other) => other !== used)]);
   }
 
-  /** Refuses what is sealed with `key`. @throws RangeError when it seals. */
+  /**
+   * Removes `key`, so that traffic encrypted with it is rejected.
+   *
+   * @throws InvalidValueError if it is the primary key.
+   */
   remove(key: ClusterSecret): void {
     const removed = this.#find(key);
     if (removed === this.first)
-      throw new RangeError("cannot remove the key in use: use another one first");
+      throw new InvalidValueError("cannot remove the primary key: switch to another key first");
     this.#set(this.#keys.filter((other) => other !== removed));
   }
 
-  /** Has exactly these keys from now on, of which the first one seals. */
+  /**
+   * Replaces all keys. The first becomes the primary key.
+   *
+   * @throws InvalidValueError if `keys` is empty.
+   */
   replace(keys: readonly ClusterSecret[]): void {
-    if (keys.length === 0) throw new RangeError("cannot remove all keys");
+    if (keys.length === 0) throw new InvalidValueError("cannot remove all keys");
     this.#set(keys.map((key) => this.#find(key)));
   }
 
-  /** The key that is known already, or a new one. */
+  /** Returns the installed key that matches `key`, or a new one. */
   #find(key: ClusterSecret): ClusterKey {
-    if (!this.first.isSecret)
-      throw new RangeError("cannot change the keys because there was none at the start");
+    if (!this.first.isEncrypted)
+      throw new InvalidValueError("cannot change keys: the node was started without encryption");
     const bytes = bytesOf(key);
     return this.#keys.find((known) => known.equals(bytes)) ?? new ClusterKey(bytes);
   }
@@ -87,11 +109,11 @@ export class Keyring {
 function bytesOf(key: ClusterSecret): Uint8Array {
   if (typeof key !== "string") {
     if (key.length === KEY_BYTES) return key;
-    throw new RangeError(`a cluster key must have ${KEY_BYTES} bytes: got ${key.length}`);
+    throw new InvalidValueError(`cluster key must be ${KEY_BYTES} bytes, got ${key.length}`);
   }
-  // Takes a moment, so that trying many texts takes long.
-  if (key.length >= TEXT_LENGTH_MIN) return scryptSync(key, "hearsay cluster key", KEY_BYTES);
-  throw new RangeError(
-    `a text as a cluster key must have at least ${TEXT_LENGTH_MIN} characters: got ${key.length}`,
+  // scrypt is deliberately slow, which makes guessing passphrases expensive.
+  if (key.length >= PASSPHRASE_LENGTH_MIN) return scryptSync(key, "hearsay cluster key", KEY_BYTES);
+  throw new InvalidValueError(
+    `cluster passphrase must be at least ${PASSPHRASE_LENGTH_MIN} characters, got ${key.length}`,
   );
 }

@@ -1,44 +1,47 @@
 /**
- * Messages between two robots over datagrams: each arrives once however many datagrams get lost, in no
- * certain order. An idle link sends nothing.
+ * A reliable, unordered message link between two nodes. Each message is delivered once despite
+ * packet loss. An idle link sends nothing.
  *
  * @module
  */
 import { ByteReader, ByteWriter } from "../../crdt/bytes.ts";
-import type { Cancel, Environment } from "../../engine/surroundings.ts";
+import type { Cancel, Environment } from "../../engine/environment.ts";
 import { Incoming } from "./incoming.ts";
 import { Outgoing } from "./outgoing.ts";
-import type { RetryOptions } from "./pace.ts";
-import { CONTENT_BYTES_MAX, ONCE, readSegment, writeSegment } from "./segment.ts";
+import type { RetryOptions } from "./congestion.ts";
+import { CONTENT_BYTES_MAX, UNRELIABLE, readSegment, writeSegment } from "./segment.ts";
 
-/** An acknowledgment waits this long for a datagram that takes it along. */
+/** How long to delay an acknowledgment in the hope of piggybacking it on outgoing data. */
 const ACK_DELAY_MS = 5;
 
-/** Without waiting after as many segments: the sender's window must not run dry. */
+/** Acknowledge immediately after this many segments, to keep the sender's window open. */
 const ACK_SEGMENTS = 8;
 
-/** Datagrams sent in a row: more at once than a receiver's buffer holds would only get lost. */
+/** Maximum datagrams per burst, to avoid overflowing the receiver's socket buffer. */
 const BURST_MAX = 32;
 
 /** Pause after a burst. */
 const BURST_PAUSE_MS = 1;
 
-/** With more waiting, whoever sends should wait, too. */
-const CROWDED_BYTES = 256 * 1024;
+/** Queue size above which senders get backpressure. */
+const HIGH_WATER_MARK_BYTES = 256 * 1024;
 
-/** After as many tries in vain, half a second or more, it is asked whether the peer is still there. */
-const TRIES_DOUBTFUL = 5;
+/**
+ * Number of unacknowledged transmissions (at least half a second) that marks a peer as
+ * unresponsive.
+ */
+const UNRESPONSIVE_AFTER_ATTEMPTS = 5;
 
 export interface LinkOptions {
   readonly environment: Environment;
   readonly retry: Required<RetryOptions>;
-  /** The number of the first segment. */
+  /** Initial sequence number. */
   readonly first: number;
   /** Sends a datagram with this content. */
   readonly transmit: (content: Uint8Array) => void;
   readonly deliver: (message: Uint8Array) => void;
-  /** The peer does not answer. Called again and again. */
-  readonly doubt: () => void;
+  /** Called repeatedly while the peer is unresponsive. */
+  readonly onUnresponsive: () => void;
 }
 
 export class Link {
@@ -46,8 +49,8 @@ export class Link {
   readonly #options: LinkOptions;
   #incoming: Incoming;
   #isOpen = false;
-  #isAbsent = false;
-  /** Segments since the last acknowledgment. */
+  #isUnreachable = false;
+  /** Number of segments received since the last acknowledgment was sent. */
   #unacknowledged = 0;
   #ackAtMs = Infinity;
   #wakeAtMs = Infinity;
@@ -60,98 +63,108 @@ export class Link {
     this.#incoming = new Incoming(options.deliver);
   }
 
-  /** Takes a copy of `message`; returns false when too much is waiting. */
+  /** Queues a copy of `message`. Returns false if the send queue is full. */
   send(message: Uint8Array): boolean {
-    const isTaken = this.outgoing.add(message);
+    const isQueued = this.outgoing.add(message);
     this.#wakeBy(this.#options.environment.nowMs());
-    return isTaken;
+    return isQueued;
   }
 
-  /** Sends a message that fits into a datagram at once and never again; returns false for others. */
-  sendOnce(message: Uint8Array): boolean {
+  /**
+   * Sends a message immediately, without retransmission. Returns false if the link is not open or
+   * the message does not fit in one datagram.
+   */
+  sendUnreliable(message: Uint8Array): boolean {
     if (!this.#isOpen || message.length >= CONTENT_BYTES_MAX) return false;
-    this.#options.transmit(this.#content().fixed(ONCE, 1).bytes(message).finish());
+    this.#options.transmit(this.#startDatagram().fixed(UNRELIABLE, 1).bytes(message).finish());
     return true;
   }
 
   /**
-   * The peer can be reached from now on.
+   * Opens the link after a handshake.
    *
-   * @param speaks Whether it must hear from us, even if there is nothing to say.
+   * @param mustSend Whether to send a segment even if no messages are queued.
    */
-  open(speaks: boolean): void {
+  open(mustSend: boolean): void {
     const nowMs = this.#options.environment.nowMs();
     this.#isOpen = true;
-    this.#isAbsent = false;
-    this.outgoing.heard(nowMs);
-    if (speaks) this.outgoing.addEmpty();
+    this.#isUnreachable = false;
+    this.outgoing.onPeerActivity(nowMs);
+    if (mustSend) this.outgoing.addEmpty();
     this.#wakeBy(nowMs);
   }
 
-  /** The peer is another life from now on. Returns how many messages the last one may not have got. */
-  renew(): number {
+  /**
+   * Resets the link after the peer restarts. Returns the number of messages that may have been
+   * lost.
+   */
+  reset(): number {
     this.#incoming = new Incoming(this.#options.deliver);
     return this.outgoing.drop("sent");
   }
 
-  /** Resolves as soon as little is waiting, or the peer does not answer; `undefined` if that is so now. */
+  /**
+   * Returns a promise that resolves when the queue drains or the peer becomes unresponsive, or
+   * `undefined` if there is no backpressure.
+   */
   drained(): Promise<void> | undefined {
-    if (!this.#isCrowded) return undefined;
+    if (!this.#hasBackpressure) return undefined;
     this.#drained ??= Promise.withResolvers();
     return this.#drained.promise;
   }
 
   /**
-   * Takes in the content of a datagram.
+   * Handles the decrypted content of a datagram.
    *
-   * @param isClosing Only acknowledgments matter any more.
+   * @param isClosing If true, only acknowledgments are processed.
    */
   receive(content: Uint8Array, isClosing: boolean): void {
     const nowMs = this.#options.environment.nowMs();
-    this.outgoing.heard(nowMs);
+    this.outgoing.onPeerActivity(nowMs);
     const reader = new ByteReader(content);
     const bitsLength = reader.number() - 1;
     if (bitsLength >= 0) {
       const floor = reader.number();
       const bits = reader.raw(bitsLength);
-      if (reader.ok) this.outgoing.acknowledged(floor, bits, nowMs);
+      if (reader.ok) this.outgoing.onAck(floor, bits, nowMs);
     }
-    if (reader.left > 0 && !isClosing) this.#take(reader, nowMs);
+    if (reader.remaining > 0 && !isClosing) this.#receiveSegment(reader, nowMs);
     this.#wakeBy(this.outgoing.isWaiting ? nowMs : this.outgoing.overdueAtMs);
   }
 
-  /** Sends now what would wait for a moment. */
+  /** Sends queued segments and any delayed acknowledgment immediately. */
   flush(): void {
     if (this.#unacknowledged > 0) this.#ackAtMs = this.#options.environment.nowMs();
     this.#cancelWake();
-    this.#work();
+    this.#pump();
   }
 
-  /** Whether a peer that answers has not got everything yet. */
+  /** Whether the peer is responsive and has unacknowledged messages. */
   get isBusy(): boolean {
-    return !this.outgoing.isEmpty && !this.#isDoubtful;
+    return !this.outgoing.isEmpty && !this.#isUnresponsive;
   }
 
-  /** The peer has not answered greetings for a while: nobody should wait for it. */
-  absent(): void {
-    this.#isAbsent = true;
+  /** Marks the peer as unreachable after failed handshakes and releases blocked senders. */
+  markUnreachable(): void {
+    this.#isUnreachable = true;
     this.#release();
   }
 
-  /** Nothing is sent any more but what was received, so that the peer need not repeat it. */
+  /** Closes the link, sending a final acknowledgment so that the peer does not retransmit. */
   close(): void {
-    if (this.#isOpen && this.#unacknowledged > 0) this.#options.transmit(this.#content().finish());
+    if (this.#isOpen && this.#unacknowledged > 0)
+      this.#options.transmit(this.#startDatagram().finish());
     this.#isOpen = false;
     this.#cancelWake();
     this.#release();
   }
 
-  get #isDoubtful(): boolean {
-    return this.#isAbsent || this.outgoing.triesInVain >= TRIES_DOUBTFUL;
+  get #isUnresponsive(): boolean {
+    return this.#isUnreachable || this.outgoing.failedAttempts >= UNRESPONSIVE_AFTER_ATTEMPTS;
   }
 
-  get #isCrowded(): boolean {
-    return this.outgoing.waitingBytes > CROWDED_BYTES && !this.#isDoubtful;
+  get #hasBackpressure(): boolean {
+    return this.outgoing.waitingBytes > HIGH_WATER_MARK_BYTES && !this.#isUnresponsive;
   }
 
   #release(): void {
@@ -159,23 +172,23 @@ export class Link {
     this.#drained = undefined;
   }
 
-  #take(reader: ByteReader, nowMs: number): void {
+  #receiveSegment(reader: ByteReader, nowMs: number): void {
     const kind = reader.fixed(1);
-    if (kind === ONCE) {
-      this.#incoming.unpack(reader.raw(reader.left));
+    if (kind === UNRELIABLE) {
+      this.#incoming.unpack(reader.raw(reader.remaining));
       return;
     }
     const segment = readSegment(reader, kind);
     if (segment === undefined) return;
     this.#unacknowledged += 1;
-    const isPrompt = !this.#incoming.take(segment) || this.#unacknowledged >= ACK_SEGMENTS;
+    const ackNow = !this.#incoming.receive(segment) || this.#unacknowledged >= ACK_SEGMENTS;
     // A reply sent during delivery has already acknowledged this segment.
     if (this.#unacknowledged === 0) return;
-    this.#ackAtMs = Math.min(this.#ackAtMs, isPrompt ? nowMs : nowMs + ACK_DELAY_MS);
+    this.#ackAtMs = Math.min(this.#ackAtMs, ackNow ? nowMs : nowMs + ACK_DELAY_MS);
     this.#wakeBy(this.#ackAtMs);
   }
 
-  readonly #work = (): void => {
+  readonly #pump = (): void => {
     this.#wakeAtMs = Infinity;
     if (!this.#isOpen) return;
     const nowMs = this.#options.environment.nowMs();
@@ -183,19 +196,19 @@ export class Link {
     for (; sent < BURST_MAX; sent++) {
       const segment = this.outgoing.take(nowMs);
       if (segment === undefined) break;
-      const content = this.#content();
+      const content = this.#startDatagram();
       writeSegment(content, segment, segment.seq, this.outgoing.first);
       this.#options.transmit(content.finish());
     }
-    if (this.#ackAtMs <= nowMs) this.#options.transmit(this.#content().finish());
-    if (this.outgoing.triesInVain >= TRIES_DOUBTFUL) this.#options.doubt();
-    if (!this.#isCrowded) this.#release();
+    if (this.#ackAtMs <= nowMs) this.#options.transmit(this.#startDatagram().finish());
+    if (this.outgoing.failedAttempts >= UNRESPONSIVE_AFTER_ATTEMPTS) this.#options.onUnresponsive();
+    if (!this.#hasBackpressure) this.#release();
     const nextMs = Math.min(this.outgoing.overdueAtMs, this.#ackAtMs);
     this.#wakeBy(sent === BURST_MAX ? nowMs + BURST_PAUSE_MS : nextMs);
   };
 
-  /** The beginning of every datagram: what has arrived, if anything has since the last one. */
-  #content(): ByteWriter {
+  /** Starts a datagram with an acknowledgment of any segments received since the previous one. */
+  #startDatagram(): ByteWriter {
     const content = new ByteWriter(CONTENT_BYTES_MAX + 100);
     if (this.#unacknowledged === 0) return content.number(0);
     this.#unacknowledged = 0;
@@ -209,6 +222,6 @@ export class Link {
     this.#cancelWake();
     this.#wakeAtMs = atMs;
     const { nowMs, after } = this.#options.environment;
-    this.#cancelWake = after(Math.max(0, atMs - nowMs()), this.#work);
+    this.#cancelWake = after(Math.max(0, atMs - nowMs()), this.#pump);
   }
 }

@@ -1,11 +1,11 @@
 /**
- * Where datagrams to each robot go: the fault layer above a medium knows only their names.
+ * Maps node IDs to addresses, because the fault layer above the medium works only with IDs.
  *
  * @module
  */
 import type { RobotId } from "../../engine/ids.ts";
 
-/** Names whose address is remembered: more than there are peers. */
+/** Maximum number of routes, well above the peer limit. */
 const ROUTES_MAX = 10_000;
 
 export class Routes {
@@ -16,7 +16,7 @@ export class Routes {
     this.#addresses.set(id, address);
   }
 
-  /** @param to Who was routed somewhere, or an address. */
+  /** Returns the address for `to`, which is either a routed ID or already an address. */
   of(to: RobotId): string {
     return this.#addresses.get(to) ?? to;
   }

@@ -1,6 +1,7 @@
 /**
- * What datagrams are sealed with. With a cluster key that is AES-256-GCM, under keys that are derived anew
- * for each pair of lives and each direction; without one a checksum, begun from a number made the same way.
+ * Datagram encryption and integrity. With a cluster key, datagrams use AES-256-GCM with separate
+ * derived keys for each session and direction. Without one, they carry a CRC-32 whose seed is
+ * derived the same way.
  *
  * @module
  */
@@ -13,26 +14,26 @@ export const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
 const CHECKSUM_BYTES = 4;
 
-/** Seals datagrams of one direction. */
+/** Encrypts or checksums the datagrams of one direction. */
 export class Seal {
   readonly #key: Uint8Array;
-  readonly #isSecret: boolean;
-  readonly #sum: number;
+  readonly #isEncrypted: boolean;
+  readonly #checksumSeed: number;
 
-  constructor(key: Uint8Array, isSecret: boolean) {
+  constructor(key: Uint8Array, isEncrypted: boolean) {
     this.#key = key;
-    this.#isSecret = isSecret;
-    this.#sum = crc32(key);
+    this.#isEncrypted = isEncrypted;
+    this.#checksumSeed = crc32(key);
   }
 
-  /** The datagram that consists of `head`, readable, and `body`. A nonce must never be used again. */
+  /** Builds a datagram from a plaintext `head` and a protected `body`. Never reuse a nonce. */
   seal(head: Uint8Array, nonce: Uint8Array, body: Uint8Array): Uint8Array {
-    if (!this.#isSecret) {
+    if (!this.#isEncrypted) {
       const datagram = Buffer.allocUnsafe(head.length + body.length + CHECKSUM_BYTES);
       datagram.set(head);
       datagram.set(body, head.length);
       const end = head.length + body.length;
-      datagram.writeUInt32LE(crc32(datagram.subarray(0, end), this.#sum), end);
+      datagram.writeUInt32LE(crc32(datagram.subarray(0, end), this.#checksumSeed), end);
       return datagram;
     }
     const cipher = createCipheriv("aes-256-gcm", this.#key, nonce).setAAD(head);
@@ -41,14 +42,14 @@ export class Seal {
     return Buffer.concat([head, sealed, cipher.getAuthTag()]);
   }
 
-  /** The body; `undefined` when the datagram is not as it was sealed. */
+  /** Returns the body of a datagram, or `undefined` if it fails the integrity check. */
   open(datagram: Uint8Array, headBytes: number, nonce: Uint8Array): Uint8Array | undefined {
-    const end = datagram.length - (this.#isSecret ? TAG_BYTES : CHECKSUM_BYTES);
+    const end = datagram.length - (this.#isEncrypted ? TAG_BYTES : CHECKSUM_BYTES);
     if (end < headBytes) return undefined;
     const body = datagram.subarray(headBytes, end);
     const trailer = datagram.subarray(end);
-    if (!this.#isSecret) {
-      const sum = crc32(datagram.subarray(0, end), this.#sum);
+    if (!this.#isEncrypted) {
+      const sum = crc32(datagram.subarray(0, end), this.#checksumSeed);
       return Buffer.from(trailer).readUInt32LE() === sum ? body : undefined;
     }
     const decipher = createDecipheriv("aes-256-gcm", this.#key, nonce, {
@@ -65,27 +66,30 @@ export class Seal {
   }
 }
 
-/** A key that all robots of a cluster know. */
+/** A key shared by all nodes of a cluster. */
 export class ClusterKey {
-  /** Seals what two robots say before they have keys of their own. */
-  readonly greeting: Seal;
-  readonly isSecret: boolean;
+  /** Protects handshake messages, which are sent before session keys exist. */
+  readonly handshake: Seal;
+  readonly isEncrypted: boolean;
   readonly #key: Uint8Array;
 
-  /** @param key `undefined`: nothing is secret. */
+  /** @param key Omit to disable encryption. */
   constructor(key?: Uint8Array) {
     this.#key = key === undefined ? new Uint8Array(KEY_BYTES) : new Uint8Array(key);
-    this.isSecret = key !== undefined;
-    this.greeting = this.derive(new Uint8Array(), "greeting");
+    this.isEncrypted = key !== undefined;
+    this.handshake = this.derive(new Uint8Array(), "greeting");
   }
 
-  /** A seal for `purpose`, another one for every `salt`. */
+  /**
+   * Derives an independent key for each `salt` and `purpose` using HKDF. The purpose labels are
+   * part of the wire protocol and must not change.
+   */
   derive(salt: Uint8Array, purpose: string): Seal {
     const key = hkdfSync("sha256", this.#key, salt, `hearsay ${purpose}`, KEY_BYTES);
-    return new Seal(new Uint8Array(key), this.isSecret);
+    return new Seal(new Uint8Array(key), this.isEncrypted);
   }
 
   equals(key: Uint8Array): boolean {
-    return this.isSecret && Buffer.compare(this.#key, key) === 0;
+    return this.isEncrypted && Buffer.compare(this.#key, key) === 0;
   }
 }

@@ -1,14 +1,14 @@
 /**
- * What one datagram carries of messages: several small ones, or a part of a large one.
+ * Wire format of a segment, which holds several small messages or one fragment of a large message.
  *
  * ```text
- * body      acks, then nothing or: kind, content
- * acks      bytes of bits + 1, floor, bits    all below the floor arrived, of the rest those with a bit;
- *           0                                 nothing to acknowledge
- * ONCE      messages, each after its length
- * PACKED    seq, seq - first, messages        nothing below `first` will come any more
- * PART      seq, seq - first, index, count, bytes
- * ZSTD      as PART; all parts together are compressed
+ * body        acks, optionally followed by kind and content
+ * acks        bitmap length + 1, floor, bitmap    acknowledges all below floor, plus the set bits
+ *             0                                   nothing to acknowledge
+ * UNRELIABLE  length-prefixed messages
+ * PACKED      seq, seq - first, messages          nothing below `first` will be retransmitted
+ * PART        seq, seq - first, index, count, bytes
+ * ZSTD        like PART, but the reassembled message is compressed
  * ```
  *
  * @module
@@ -16,29 +16,37 @@
 import type { ByteReader, ByteWriter } from "../../crdt/bytes.ts";
 import { MESSAGE_BYTES_MAX } from "../transport.ts";
 
-export const ONCE = 0;
+export const UNRELIABLE = 0;
 export const PACKED = 1;
 export const PART = 2;
 export const ZSTD = 3;
 
-/** Every path takes as much in one piece. Whoever sends more could fill memory with parts of messages. */
+/**
+ * Maximum datagram size, small enough to avoid IP fragmentation. Larger datagrams are rejected to
+ * bound reassembly memory.
+ */
 export const DATAGRAM_BYTES_MAX = 1200;
 
-/** With the longest acknowledgments and a seal. */
+/**
+ * Maximum content size, leaving space for the largest acknowledgment and the encryption overhead.
+ */
 export const CONTENT_BYTES_MAX = 1100;
 
 const PARTS_MAX = Math.ceil(MESSAGE_BYTES_MAX / CONTENT_BYTES_MAX);
 
-/** The content of a datagram that is repeated until it is acknowledged. */
+/** Datagram content that is retransmitted until it is acknowledged. */
 export interface Segment {
   readonly kind: typeof PACKED | typeof PART | typeof ZSTD;
-  /** Of a part: which one, and of how many. */
+  /** Index of this fragment, out of `count` fragments. */
   readonly index: number;
   readonly count: number;
   readonly content: Uint8Array;
 }
 
-/** Appends a segment that is number `seq`; nothing below `first` is repeated any more. */
+/**
+ * Encodes a segment with sequence number `seq`. `first` is the lowest number still being
+ * retransmitted.
+ */
 export function writeSegment(
   writer: ByteWriter,
   { kind, index, count, content }: Segment,
@@ -58,14 +66,14 @@ export interface NumberedSegment extends Segment {
   readonly first: number;
 }
 
-/** Reads what follows the kind; `undefined` when it makes no sense. */
+/** Decodes the segment that follows the kind byte, or returns `undefined` if it is malformed. */
 export function readSegment(reader: ByteReader, kind: number): NumberedSegment | undefined {
   if (kind !== PACKED && kind !== PART && kind !== ZSTD) return undefined;
   const seq = reader.number();
   const first = seq - reader.number();
   const index = kind === PACKED ? 0 : reader.number();
   const count = kind === PACKED ? 1 : reader.number();
-  const content = reader.raw(reader.left);
-  const makesSense = first >= 0 && index < count && index <= seq && count <= PARTS_MAX;
-  return reader.ok && makesSense ? { kind, seq, first, index, count, content } : undefined;
+  const content = reader.raw(reader.remaining);
+  const isValid = first >= 0 && index < count && index <= seq && count <= PARTS_MAX;
+  return reader.ok && isValid ? { kind, seq, first, index, count, content } : undefined;
 }

@@ -1,21 +1,24 @@
 /**
- * Datagrams in the body of a request or of its answer, each after its length.
+ * Encodes length-prefixed datagrams in HTTP request and response bodies.
  *
  * @module
  */
 import { ByteReader, ByteWriter } from "../../crdt/bytes.ts";
 import { BATCH_BYTES_MAX, BATCH_MESSAGES_MAX } from "../redis/outbox.ts";
 
-/** Pages of other sites cannot send it without asking first, so no browser gossips by mistake. */
+/**
+ * Content type of gossip requests. It forces a CORS preflight, which blocks cross-site requests
+ * from browsers.
+ */
 export const CONTENT_TYPE = "application/vnd.hearsay.datagrams";
 
-/** Where others reach whoever sends or answers a request: its connection does not say that. */
+/** Header with the sender's advertised address, which cannot be inferred from the connection. */
 export const ADDRESS_HEADER = "hearsay-address";
 
-/** Before each datagram; none is that long. */
+/** Upper bound on the size of a datagram's length prefix. */
 const LENGTH_BYTES_MAX = 3;
 
-/** Most that an honest peer sends. */
+/** Largest body that a well-behaved peer sends. */
 export const BODY_BYTES_MAX: number = BATCH_BYTES_MAX + LENGTH_BYTES_MAX * BATCH_MESSAGES_MAX;
 
 export function pack(datagrams: Iterable<Uint8Array>): Uint8Array<ArrayBuffer> {
@@ -24,16 +27,16 @@ export function pack(datagrams: Iterable<Uint8Array>): Uint8Array<ArrayBuffer> {
   return new Uint8Array(writer.finish());
 }
 
-/** The datagrams in a body; `undefined` when it is not made of them. */
+/** Splits a body into datagrams, or returns `undefined` if it is malformed. */
 export function unpack(body: Uint8Array): Uint8Array[] | undefined {
   const reader = new ByteReader(body);
   const datagrams: Uint8Array[] = [];
-  // Copies: a part that waits for the rest of its message must not keep the whole body.
-  while (reader.left > 0) datagrams.push(new Uint8Array(reader.bytes()));
+  // Copy each datagram, so that a fragment awaiting reassembly does not retain the whole body.
+  while (reader.remaining > 0) datagrams.push(new Uint8Array(reader.bytes()));
   return reader.ok ? datagrams : undefined;
 }
 
-/** All bytes of a body; `undefined` when there are more than {@linkcode BODY_BYTES_MAX}. */
+/** Reads a body, or returns `undefined` if it exceeds {@linkcode BODY_BYTES_MAX}. */
 export async function readBody(chunks: AsyncIterable<Uint8Array>): Promise<Uint8Array | undefined> {
   const read: Uint8Array[] = [];
   let bytes = 0;

@@ -1,5 +1,5 @@
 /**
- * Messages between servers that listen for HTTP already: they come in as any other request.
+ * A transport that mounts on an existing HTTP server and exchanges messages through POST requests.
  *
  * @module
  */
@@ -15,35 +15,41 @@ import { PostMedium, urlOf } from "./post_medium.ts";
 
 export { CONTENT_TYPE } from "./body.ts";
 export type { PeerInfo } from "../datagrams/endpoint.ts";
+export { KeyRequiredError } from "../datagrams/datagram_transport.ts";
+export { InvalidValueError } from "../../errors.ts";
+export { TransportClosedError } from "../transport.ts";
 
-/** The shortest wait before a request without an answer is repeated: they cost more than datagrams. */
+/** Minimum retransmission timeout. Higher than for UDP, because HTTP requests cost more. */
 const TIMEOUT_MS_MIN = 100;
 
+/** Options for {@linkcode HttpTransport}. */
 export interface HttpTransportOptions extends DatagramTransportOptions {
+  /** The local node ID: 1 to 64 letters, digits, `_`, `.` or `-`. */
   readonly self: string;
   /**
-   * Where others reach this server: `host:port`, or a URL. The path is `/gossip` unless it names one. Addresses of
-   * others may leave out what is the same there.
+   * Advertised address of this server, as `host:port` or a URL. The path defaults to `/gossip`.
+   * Peer addresses that omit the scheme or path inherit them from this address.
    */
   readonly address: string;
-  /** Certificates (PEM) to trust in others instead of the usual ones. */
+  /** CA certificates (PEM) for verifying peers. @default Node's trusted CAs */
   readonly ca?: string;
 }
 
-interface Incoming {
+interface GossipRequest {
   readonly method: string | undefined;
   readonly header: (name: string) => unknown;
   readonly chunks: AsyncIterable<Uint8Array>;
 }
 
-interface Answer {
+interface GossipResponse {
   readonly status: number;
   readonly headers: Record<string, string>;
   readonly body: Uint8Array<ArrayBuffer>;
 }
 
 /**
- * The transport of one life of a robot. The server has to hand it the requests to its path.
+ * A transport over HTTP. The server must route requests for the transport's path to `listener` or
+ * `handle`.
  *
  * @example
  * ```ts
@@ -68,18 +74,21 @@ interface Answer {
  *     server.close();
  *   },
  * });
- * a.learn(b.self, b.address);
+ * a.setAddress(b.self, b.address);
  * await a.send(b.self, new TextEncoder().encode("hello"));
  * ```
  */
 export class HttpTransport extends DatagramTransport {
   readonly #medium: PostMedium;
-  /** While a request is answered: the peers heard in it. */
-  #heard: Set<Link> | undefined;
+  /** Links that received datagrams during the request being handled. */
+  #activeLinks: Set<Link> | undefined;
 
   /**
-   * @throws RangeError for a name that no robot can have, an address that is none, or a key of another length.
-   * @throws UserError without a key, unless only this machine can reach it or `insecure` says so.
+   * Creates the transport. It does not listen on a port itself.
+   *
+   * @throws InvalidValueError if the ID, address or a key is invalid.
+   * @throws KeyRequiredError if the address is not loopback and neither `keys` nor `insecure` is
+   *   set.
    */
   constructor(options: HttpTransportOptions) {
     const { self, address, ca, retry } = options;
@@ -88,9 +97,9 @@ export class HttpTransport extends DatagramTransport {
     this.#medium = medium;
   }
 
-  /** Answers a request to this transport's path: for servers in web-standard terms, such as hono. */
+  /** Handles a gossip request on a server that uses the Fetch API, such as Hono. */
   async handle(request: Request): Promise<Response> {
-    const { status, headers, body } = await this.#answerTo({
+    const { status, headers, body } = await this.#respond({
       method: request.method,
       header: (name) => request.headers.get(name),
       chunks: request.body ?? new Blob().stream(),
@@ -98,19 +107,19 @@ export class HttpTransport extends DatagramTransport {
     return new Response(body, { status, headers });
   }
 
-  /** The same for servers of `node:http`, such as Express. */
+  /** Request listener for servers built on `node:http`, such as Express. */
   readonly listener = (request: IncomingMessage, response: ServerResponse): void => {
     void this.#serve(request, response);
   };
 
   protected override receive(datagram: Uint8Array, address: string): Link | undefined {
     const link = super.receive(datagram, address);
-    if (link !== undefined) this.#heard?.add(link);
+    if (link !== undefined) this.#activeLinks?.add(link);
     return link;
   }
 
   async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const { status, headers, body } = await this.#answerTo({
+    const { status, headers, body } = await this.#respond({
       method: request.method,
       header: (name) => request.headers[name],
       chunks: request.iterator({ destroyOnReturn: false }) as AsyncIterable<Uint8Array>,
@@ -118,32 +127,37 @@ export class HttpTransport extends DatagramTransport {
     response.writeHead(status, headers).end(body);
   }
 
-  async #answerTo({ method, header, chunks }: Incoming): Promise<Answer> {
-    if (method !== "POST") return refusal(405, "only POST is allowed", { allow: "POST" });
+  async #respond({ method, header, chunks }: GossipRequest): Promise<GossipResponse> {
+    if (method !== "POST") return errorResponse(405, "only POST is allowed", { allow: "POST" });
     if (header("content-type") !== CONTENT_TYPE)
-      return refusal(415, `the content must be ${CONTENT_TYPE}`);
-    if (!this.#medium.isOpen) return refusal(503, "this node does not gossip now");
+      return errorResponse(415, `content type must be ${CONTENT_TYPE}`);
+    if (!this.#medium.isOpen) return errorResponse(503, "transport is not running");
     const address = addressOf(header(ADDRESS_HEADER));
     const body = await readBody(chunks).catch(() => new Uint8Array(1));
-    if (body === undefined) return refusal(413, "the body is too large", { connection: "close" });
+    if (body === undefined)
+      return errorResponse(413, "request body is too large", { connection: "close" });
     const datagrams = unpack(body);
     if (address === undefined || datagrams === undefined)
-      return refusal(400, "the body or the address is malformed");
-    const heard = new Set<Link>();
-    this.#heard = heard;
-    const answer = this.#medium.answer(datagrams, address, () => {
-      for (const link of heard) link.flush();
+      return errorResponse(400, "malformed request body or address header");
+    const activeLinks = new Set<Link>();
+    this.#activeLinks = activeLinks;
+    const replies = this.#medium.respond(datagrams, address, () => {
+      for (const link of activeLinks) link.flush();
     });
-    this.#heard = undefined;
+    this.#activeLinks = undefined;
     return {
       status: 200,
       headers: { "content-type": CONTENT_TYPE, [ADDRESS_HEADER]: this.address },
-      body: pack(answer),
+      body: pack(replies),
     };
   }
 }
 
-function refusal(status: number, reason: string, headers: Record<string, string> = {}): Answer {
+function errorResponse(
+  status: number,
+  reason: string,
+  headers: Record<string, string> = {},
+): GossipResponse {
   const body = new TextEncoder().encode(`${reason}\n`);
   return { status, headers: { "content-type": "text/plain", ...headers }, body };
 }

@@ -1,12 +1,14 @@
 /**
- * Requests of HTTP as a medium for datagrams. What is sent to one address while two requests are on their way
- * there leaves together in the next one. Answers carry datagrams, too. A request that fails has lost its own.
+ * Carries datagrams in HTTP POST requests and their responses. While two requests to an address are
+ * in flight, further datagrams are batched into the next one. A failed request counts as packet
+ * loss.
  *
  * @module
  */
 import { once } from "node:events";
 import { Agent as HttpAgent, type IncomingMessage, request as requestHttp } from "node:http";
 import { Agent as HttpsAgent, request as requestHttps } from "node:https";
+import { InvalidValueError } from "../../errors.ts";
 import type { RobotId } from "../../engine/ids.ts";
 import { monotonicNowMs } from "../../platform/clock.ts";
 import { sleep } from "../../platform/deadline.ts";
@@ -16,24 +18,26 @@ import { Outbox, type OutboxBatch } from "../redis/outbox.ts";
 import type { TransportHandlers } from "../transport.ts";
 import { ADDRESS_HEADER, CONTENT_TYPE, pack, readBody, unpack } from "./body.ts";
 
-/** A server that does not answer for so long has stopped, or a new connection will reach it sooner. */
+/**
+ * Request timeout. After this long the server is probably down, or a new connection will be faster.
+ */
 const REQUEST_MS_MAX = 1000;
 
-/** How long the last requests may take after the end. */
+/** How long `close()` waits for outstanding requests. */
 const LINGER_MS = 250;
 
-/** Addresses that something waits for: more than there are peers. */
+/** Maximum number of per-address outboxes, well above the peer limit. */
 const OUTBOXES_MAX = 10_000;
 
-/** The longest address that anybody has: members pass it on with all news. */
+/** Maximum address length. Addresses are included in every membership update. */
 const ADDRESS_LENGTH_MAX = 256;
 
 /**
- * A server that answers, but as no peer does, is left alone for so long, and twice as long each time. It may become
- * one, or lies behind somebody who could not reach it.
+ * Exponential backoff bounds for servers that respond but are not peers. They are still retried,
+ * because a peer may start there later or the response may have come from a proxy.
  */
-const STRANGE_MS_MIN = 1000;
-const STRANGE_MS_MAX = 600_000;
+const BACKOFF_MS_MIN = 1000;
+const BACKOFF_MS_MAX = 600_000;
 
 const LOCAL_HOST = /^(localhost|127\..*|\[::1\])$/;
 
@@ -46,16 +50,16 @@ export class PostMedium implements DatagramMedium {
   readonly #agents: { readonly http: HttpAgent; readonly https: HttpsAgent };
   readonly #routes = new Routes();
   readonly #outboxes = new Map<string, Outbox>();
-  /** Servers that speak something else, by address. */
-  readonly #strange = new Map<string, { readonly pauseMs: number; readonly endMs: number }>();
-  /** The answer that is being made, and where it goes. */
-  #answer: { readonly address: string; readonly datagrams: Uint8Array[] } | undefined;
+  /** Backoff state of non-peer servers, keyed by address. */
+  readonly #backoffs = new Map<string, { readonly pauseMs: number; readonly endMs: number }>();
+  /** The response currently being built, and the requester's address. */
+  #reply: { readonly address: string; readonly datagrams: Uint8Array[] } | undefined;
   #handlers: TransportHandlers | undefined;
   #isClosed = false;
 
   /**
-   * @param address As {@linkcode urlOf} takes it.
-   * @param ca Certificates to trust instead of the usual ones.
+   * @param address Advertised address, in a format accepted by {@linkcode urlOf}.
+   * @param ca CA certificates to trust instead of the defaults.
    */
   constructor(self: RobotId, address: string, ca?: string) {
     this.self = self;
@@ -67,7 +71,7 @@ export class PostMedium implements DatagramMedium {
     };
   }
 
-  /** Whether it delivers what comes. */
+  /** Whether the medium has been started and not yet closed. */
   get isOpen(): boolean {
     return this.#handlers !== undefined;
   }
@@ -87,33 +91,33 @@ export class PostMedium implements DatagramMedium {
 
   send(to: RobotId, datagram: Uint8Array): Promise<void> {
     const address = this.#routes.of(to);
-    if (address !== this.#answer?.address) return this.#outboxOf(address).add(datagram, undefined);
-    this.#answer.datagrams.push(datagram);
+    if (address !== this.#reply?.address) return this.#outboxOf(address).add(datagram, undefined);
+    this.#reply.datagrams.push(datagram);
     return SENT;
   }
 
   /**
    * Delivers the datagrams of a request from `address`.
    *
-   * @param flush Sends what else should go with the answer.
-   * @returns The answer: what is sent to that address meanwhile. Nobody has proved to be there, so to send it
-   * by a request could harm others.
+   * @param flush Sends any further datagrams that should be included in the response.
+   * @returns The datagrams sent to `address` during delivery. They go in the response because the
+   *   address is unverified, so a new request to it could be abused to attack a third party.
    */
-  answer(datagrams: readonly Uint8Array[], address: string, flush: () => void): Uint8Array[] {
-    const answer = { address, datagrams: [] };
-    this.#answer = answer;
-    this.#strange.delete(address);
+  respond(datagrams: readonly Uint8Array[], address: string, flush: () => void): Uint8Array[] {
+    const reply = { address, datagrams: [] };
+    this.#reply = reply;
+    this.#backoffs.delete(address);
     try {
       this.#deliver(datagrams, address);
       flush();
     } finally {
-      this.#answer = undefined;
+      this.#reply = undefined;
     }
-    return answer.datagrams;
+    return reply.datagrams;
   }
 
-  /** Nothing is ever delivered again. */
-  forget(): Promise<void> {
+  /** Does nothing: this medium never redelivers datagrams. */
+  discard(): Promise<void> {
     return SENT;
   }
 
@@ -136,7 +140,7 @@ export class PostMedium implements DatagramMedium {
     if (known !== undefined) return known;
     if (this.#outboxes.size >= OUTBOXES_MAX) {
       this.#outboxes.clear();
-      this.#strange.clear();
+      this.#backoffs.clear();
     }
     const outbox = new Outbox({
       entryMessagesMax: Infinity,
@@ -149,7 +153,7 @@ export class PostMedium implements DatagramMedium {
   }
 
   async #post(address: string, { entries }: OutboxBatch): Promise<void> {
-    const { pauseMs, endMs } = this.#strange.get(address) ?? { pauseMs: STRANGE_MS_MIN, endMs: 0 };
+    const { pauseMs, endMs } = this.#backoffs.get(address) ?? { pauseMs: BACKOFF_MS_MIN, endMs: 0 };
     if (this.#isClosed || monotonicNowMs() < endMs) return;
     const body = pack(entries.flatMap(({ messages }) => messages));
     const isSecure = address.startsWith("https:");
@@ -164,37 +168,37 @@ export class PostMedium implements DatagramMedium {
       },
       signal,
     });
-    // Also after the answer has begun.
+    // Errors can also be emitted after the response has started.
     request.on("error", () => {});
     request.end(body);
-    // A server that changes the protocol ends the request without an error.
+    // Pass the signal here too: a protocol upgrade ends the request without an error event.
     const [response] = (await once(request, "response", { signal })) as [IncomingMessage];
-    const answer = await readBody(response);
+    const reply = await readBody(response);
     const from = response.headers[ADDRESS_HEADER];
-    if (from !== undefined) this.#strange.delete(address);
-    // Others say that a server is not there yet.
+    if (from !== undefined) this.#backoffs.delete(address);
+    // Do not back off on 5xx, which may only mean that the peer is still starting.
     else if (response.statusCode! < 500)
-      this.#strange.set(address, {
-        pauseMs: Math.min(STRANGE_MS_MAX, 2 * pauseMs),
+      this.#backoffs.set(address, {
+        pauseMs: Math.min(BACKOFF_MS_MAX, 2 * pauseMs),
         endMs: monotonicNowMs() + pauseMs,
       });
-    if (response.statusCode !== 200 || answer === undefined) return;
-    this.#deliver(unpack(answer) ?? [], typeof from === "string" ? urlOf(from) : address);
+    if (response.statusCode !== 200 || reply === undefined) return;
+    this.#deliver(unpack(reply) ?? [], typeof from === "string" ? urlOf(from) : address);
   }
 }
 
 /**
- * The one way to write an address, which may be `host:port` or a URL of HTTP.
+ * Normalizes `host:port` or an HTTP(S) URL to a canonical URL.
  *
- * @param like Where protocol and path are taken from when they are missing.
- * @throws RangeError for anything else.
+ * @param base Supplies the scheme and path if the address omits them.
+ * @throws InvalidValueError if the address is malformed or too long.
  */
-export function urlOf(address: string, like = "http://localhost/gossip"): string {
-  const { protocol, pathname } = new URL(like);
+export function urlOf(address: string, base = "http://localhost/gossip"): string {
+  const { protocol, pathname } = new URL(base);
   const text = /^https?:\/\//.test(address) ? address : `${protocol}//${address}`;
   if (!URL.canParse(text) || address.length > ADDRESS_LENGTH_MAX)
-    throw new RangeError(
-      `an address must be host:port or a URL of HTTP: got ${JSON.stringify(address.slice(0, ADDRESS_LENGTH_MAX))}`,
+    throw new InvalidValueError(
+      `address must be host:port or an HTTP URL, got ${JSON.stringify(address.slice(0, ADDRESS_LENGTH_MAX))}`,
     );
   const url = new URL(text);
   if (url.pathname === "/") url.pathname = pathname;

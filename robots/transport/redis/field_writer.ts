@@ -1,20 +1,21 @@
 /**
- * Many fields in one buffer, each after its length: one argument for Redis instead of many.
+ * Packs length-prefixed fields into one buffer, so that they can be sent as a single Redis
+ * argument.
  *
  * @module
  */
 
-/** Before each field: its length, highest byte first (`>I4` in Lua's struct). */
+/** Size of the big-endian length prefix (`>I4` in Lua's struct library). */
 const LENGTH_BYTES = 4;
 
-/** UTF-8 has at most this many bytes for each UTF-16 unit. */
+/** Maximum number of UTF-8 bytes per UTF-16 code unit. */
 const UTF8_BYTES_PER_UNIT = 3;
 
 export class FieldWriter {
   #buffer: Buffer;
   #end = 0;
 
-  /** @param bytesExpected It grows as needed, but growing copies. */
+  /** @param bytesExpected Initial capacity. The buffer grows as needed, at the cost of a copy. */
   constructor(bytesExpected: number) {
     this.#buffer = Buffer.allocUnsafe(bytesExpected);
   }
@@ -33,7 +34,7 @@ export class FieldWriter {
     this.#end += LENGTH_BYTES + bytes.length;
   }
 
-  /** Everything written; the writer must not be used any more. */
+  /** Returns the written bytes. The writer must not be used afterward. */
   finish(): Buffer {
     return this.#buffer.subarray(0, this.#end);
   }

@@ -1,27 +1,27 @@
 /**
- * What waits to be sent to one robot. While a batch is on its way, later messages gather and leave
- * together in the next one: low latency when idle, few round trips under load, and no timer.
+ * The send queue for one peer. Messages added while batches are in flight are combined into the
+ * next batch. This gives low latency when idle and few round trips under load, without a timer.
  *
  * @module
  */
 import type { LossReason, MessageLabel } from "../transport.ts";
 
-/** Batches on their way at once: with two, one travels while the medium works on the other. */
+/** Maximum batches in flight. With two, one is in transit while the server processes the other. */
 const BATCHES_IN_FLIGHT_MAX = 2;
 
-/** Messages in one batch: bounds the time for which one script holds the medium. */
+/** Maximum messages per batch. Bounds how long one script call blocks Redis. */
 export const BATCH_MESSAGES_MAX = 2048;
 
-/** Bytes in one batch, for the same reason; a single message may always travel. */
+/** Maximum bytes per batch. A single message may exceed it. */
 export const BATCH_BYTES_MAX = 1024 * 1024;
 
-/** Messages waiting: beyond this the newest are lost, as on any full network card. */
+/** Maximum number of queued messages. Further messages are dropped. */
 const WAITING_MESSAGES_MAX = 100_000;
 
-/** Bytes waiting. */
+/** Maximum number of queued bytes. */
 const WAITING_BYTES_MAX = 16 * 1024 * 1024;
 
-/** Messages that travel as one entry. */
+/** Messages packed into one stream entry. */
 export interface OutboxEntry {
   readonly messages: Uint8Array[];
   readonly ids: string[];
@@ -35,38 +35,38 @@ export interface OutboxBatch {
 }
 
 export interface OutboxOptions {
-  /** Messages that may share an entry. */
+  /** Maximum messages per entry. */
   readonly entryMessagesMax: number;
-  /** Bytes that may share an entry; a single message may always travel. */
+  /** Maximum bytes per entry. A single message may exceed it. */
   readonly entryBytesMax: number;
-  /** Hands a batch to the medium; resolves when it is there or lost, never rejects. */
+  /** Sends a batch. Resolves once it is accepted or lost, and never rejects. */
   readonly deliver: (batch: OutboxBatch) => Promise<void>;
   readonly lost: (count: number, reason: LossReason) => void;
 }
 
-/** A batch that still grows. */
-interface GrowingBatch {
+/** A batch that has not been sent yet. */
+interface PendingBatch {
   readonly entries: OutboxEntry[];
   messageCount: number;
   bytes: number;
-  /** Resolves when the medium has it or has lost it: one promise for all of its messages. */
-  readonly handedOver: PromiseWithResolvers<void>;
+  /** Resolves once the batch is accepted or lost. Shared by all of its messages. */
+  readonly sent: PromiseWithResolvers<void>;
 }
 
 export class Outbox {
   readonly #options: OutboxOptions;
-  /** Oldest first; only the last one grows. */
-  readonly #waiting: GrowingBatch[] = [];
+  /** Unsent batches, oldest first. New messages go into the last one. */
+  readonly #waiting: PendingBatch[] = [];
   #waitingMessages = 0;
   #waitingBytes = 0;
-  readonly #flights = new Set<Promise<void>>();
+  readonly #inFlight = new Set<Promise<void>>();
   #scheduled = false;
 
   constructor(options: OutboxOptions) {
     this.#options = options;
   }
 
-  /** Adds a message; resolves when it was handed to the medium or lost. */
+  /** Queues a message. Resolves once it has been sent or dropped. */
   add(bytes: Uint8Array, label: MessageLabel | undefined): Promise<void> {
     if (
       this.#waitingMessages >= WAITING_MESSAGES_MAX ||
@@ -88,31 +88,31 @@ export class Outbox {
     this.#waitingMessages += 1;
     this.#waitingBytes += bytes.length;
     this.#schedule();
-    return batch.handedOver.promise;
+    return batch.sent.promise;
   }
 
-  /** Gives everything that still waits its chance, then resolves. */
+  /** Sends all queued messages and waits for the attempts to finish. */
   async close(): Promise<void> {
-    while (this.#waiting.length > 0 || this.#flights.size > 0) {
+    while (this.#waiting.length > 0 || this.#inFlight.size > 0) {
       this.#flush();
-      await Promise.all(this.#flights);
+      await Promise.all(this.#inFlight);
     }
   }
 
-  #batchFor(bytes: Uint8Array): GrowingBatch {
+  #batchFor(bytes: Uint8Array): PendingBatch {
     const last = this.#waiting.at(-1);
     const fits =
       last !== undefined &&
       last.messageCount < BATCH_MESSAGES_MAX &&
       last.bytes + bytes.length <= BATCH_BYTES_MAX;
     if (fits) return last;
-    const handedOver = Promise.withResolvers<void>();
-    const batch: GrowingBatch = { entries: [], messageCount: 0, bytes: 0, handedOver };
+    const sent = Promise.withResolvers<void>();
+    const batch: PendingBatch = { entries: [], messageCount: 0, bytes: 0, sent };
     this.#waiting.push(batch);
     return batch;
   }
 
-  #entryFor({ entries }: GrowingBatch, bytes: Uint8Array): OutboxEntry {
+  #entryFor({ entries }: PendingBatch, bytes: Uint8Array): OutboxEntry {
     const { entryMessagesMax, entryBytesMax } = this.#options;
     const last = entries.at(-1);
     const fits =
@@ -125,9 +125,9 @@ export class Outbox {
     return entry;
   }
 
-  /** Flushes after the current burst of sends, unless enough is on its way already. */
+  /** Schedules a flush after the current burst of sends, unless the in-flight limit is reached. */
   #schedule(): void {
-    if (this.#scheduled || this.#flights.size >= BATCHES_IN_FLIGHT_MAX) return;
+    if (this.#scheduled || this.#inFlight.size >= BATCHES_IN_FLIGHT_MAX) return;
     this.#scheduled = true;
     queueMicrotask(() => {
       this.#scheduled = false;
@@ -136,16 +136,16 @@ export class Outbox {
   }
 
   #flush(): void {
-    while (this.#flights.size < BATCHES_IN_FLIGHT_MAX) {
+    while (this.#inFlight.size < BATCHES_IN_FLIGHT_MAX) {
       const batch = this.#waiting.shift();
       if (batch === undefined) return;
       this.#waitingMessages -= batch.messageCount;
       this.#waitingBytes -= batch.bytes;
-      const flight = this.#options.deliver(batch);
-      this.#flights.add(flight);
-      void flight.finally(() => {
-        this.#flights.delete(flight);
-        batch.handedOver.resolve();
+      const delivery = this.#options.deliver(batch);
+      this.#inFlight.add(delivery);
+      void delivery.finally(() => {
+        this.#inFlight.delete(delivery);
+        batch.sent.resolve();
         this.#schedule();
       });
     }

@@ -1,14 +1,14 @@
 /**
- * Gossip over Redis Streams: one bounded inbox stream for each robot. Many may write to an inbox;
- * only its owner reads it, and it trims what it has read, so XLEN is its backlog.
+ * Gossip over Redis Streams, with one bounded inbox stream per robot. Any robot may write to an
+ * inbox. Only the owner reads it and trims consumed entries, so XLEN is the backlog.
  *
- * An entry shows `from`, `kinds` and `ids` to people and carries encoded envelopes in `body`.
- * Messages for one robot are packed: whatever is sent while an earlier batch is on its way travels
- * together in the next one.
+ * Each entry has human-readable `from`, `kinds` and `ids` fields and carries encoded envelopes in
+ * `body`. Messages sent to a robot while a batch is in flight are combined into the next batch.
  *
  * @module
  */
 import type { Redis } from "ioredis";
+import { InvalidValueError } from "../../errors.ts";
 import { hearsay } from "../../../proto/gen/hearsay.js";
 import type { RobotId } from "../../engine/ids.ts";
 import { FieldWriter } from "./field_writer.ts";
@@ -18,42 +18,45 @@ import { StreamReader } from "./stream_reader.ts";
 import {
   type LossReason,
   MESSAGE_BYTES_MAX,
-  oversize,
+  messageTooLargeError,
   type MessageSource,
   type SendOptions,
   type Transport,
-  TransportClosed,
+  TransportClosedError,
   type TransportHandlers,
 } from "../transport.ts";
 
+export { InvalidValueError } from "../../errors.ts";
+export { TransportClosedError } from "../transport.ts";
+
 const { Batch } = hearsay.v1;
 
-/** Entries that an inbox may hold, unless told otherwise. */
+/** Default inbox capacity in stream entries. */
 export const INBOX_ENTRIES_MAX_DEFAULT = 1024;
 
-/** Messages in one entry: keeps its readable fields readable and one bad entry small. */
+/** Maximum messages per entry. Keeps the text fields short and limits the impact of a bad entry. */
 const ENTRY_MESSAGES_MAX = 64;
 
-/** Bytes of messages in one entry; a single message may always travel. */
+/** Maximum message bytes per entry. A single message always fits. */
 const ENTRY_BYTES_MAX = MESSAGE_BYTES_MAX;
 
-/** What joining adds to an entry and to a message of it, roughly: lengths, kinds and an id. */
+/** Estimated encoding overhead (lengths, kinds and IDs) per entry and per message. */
 const ENTRY_OVERHEAD_BYTES = 128;
 const MESSAGE_OVERHEAD_BYTES = 48;
 
-/** Bytes of evidence kept of a malformed entry. */
+/** Maximum number of bytes of a malformed entry kept for diagnosis. */
 const EVIDENCE_BYTES_MAX = 4096;
 
 /**
- * Appends entries while the inbox has room and returns how many fitted. Runs as one step, so the
- * bound holds whoever else writes. Entries come as one argument, each as kinds, ids and body with
- * their lengths before them: three arguments for each would cost the client more than all else.
+ * Appends entries until the inbox is full and returns the number accepted. The script is atomic, so
+ * the limit holds with concurrent writers. All entries arrive in one argument as length-prefixed
+ * kinds, IDs and body, because three arguments per entry would dominate the client's CPU time.
  */
 const DELIVER_SCRIPT = `
-local room = tonumber(ARGV[1]) - redis.call('XLEN', KEYS[1])
+local capacity = tonumber(ARGV[1]) - redis.call('XLEN', KEYS[1])
 local from, entries = ARGV[2], ARGV[3]
 local accepted, at = 0, 1
-while at <= #entries and accepted < room do
+while at <= #entries and accepted < capacity do
   local kinds, ids, body
   kinds, ids, body, at = struct.unpack('>I4c0I4c0I4c0', entries, at)
   redis.call('XADD', KEYS[1], '*', 'from', from, 'kinds', kinds, 'ids', ids, 'body', body)
@@ -63,24 +66,28 @@ return accepted`;
 
 /** A client on which {@linkcode DELIVER_SCRIPT} is defined. */
 interface DeliveringRedis extends Redis {
-  hearsayDeliver(inbox: string, room: number, from: string, entries: Buffer): Promise<number>;
+  hearsayDeliver(inbox: string, capacity: number, from: string, entries: Buffer): Promise<number>;
 }
 
+/** Options for {@linkcode RedisStreamsTransport}. */
 export interface RedisStreamsOptions {
+  /** The local robot ID. */
   readonly self: RobotId;
-  /** Client for short commands. Shared: the transport does not close it. */
+  /** Client for non-blocking commands. May be shared; the transport does not close it. */
   readonly commands: Redis;
-  /** Client for blocking reads, for this transport alone, which closes it. */
+  /** Dedicated client for blocking reads. The transport closes it. */
   readonly blocking: Redis;
-  /** The key of a robot's inbox stream. */
+  /** Returns the key of a robot's inbox stream. */
   readonly inboxKey: (robot: RobotId) => string;
-  /** Entries that an inbox may hold; further ones are refused. @default 1024 */
+  /** Inbox capacity in stream entries. Entries sent to a full inbox are dropped. @default 1024 */
   readonly inboxEntriesMax?: number;
   /** Whether several messages may share an entry. @default true */
   readonly packing?: boolean;
 }
 
+/** A best-effort transport that delivers messages through one Redis stream per robot. */
 export class RedisStreamsTransport implements Transport {
+  /** The local robot ID. */
   readonly self: RobotId;
   readonly #commands: DeliveringRedis;
   readonly #inboxKey: (robot: RobotId) => string;
@@ -91,6 +98,7 @@ export class RedisStreamsTransport implements Transport {
   #handlers: TransportHandlers | undefined;
   #closed = false;
 
+  /** Creates the transport and registers its Lua script on `options.commands`. */
   constructor(options: RedisStreamsOptions) {
     this.self = options.self;
     this.#commands = options.commands as DeliveringRedis;
@@ -107,14 +115,22 @@ export class RedisStreamsTransport implements Transport {
     }
   }
 
+  /** Starts reading the inbox, including any backlog. A message's source is its stream entry ID. */
   async start(handlers: TransportHandlers): Promise<void> {
     this.#handlers = handlers;
-    this.#reader.start((entry) => this.#open(entry));
+    this.#reader.start((entry) => this.#onEntry(entry));
   }
 
+  /**
+   * Appends a message to the inbox of `to`. A full inbox or a Redis failure is reported to the
+   * `lost` handler.
+   *
+   * @throws InvalidValueError if the message exceeds 128 KiB.
+   * @throws TransportClosedError if the transport is closed.
+   */
   send(to: RobotId, bytes: Uint8Array, options?: SendOptions): Promise<void> {
-    if (this.#closed) return Promise.reject(new TransportClosed(this.self));
-    if (bytes.length > MESSAGE_BYTES_MAX) return Promise.reject(oversize(bytes.length));
+    if (this.#closed) return Promise.reject(new TransportClosedError(this.self));
+    if (bytes.length > MESSAGE_BYTES_MAX) return Promise.reject(messageTooLargeError(bytes.length));
     let outbox = this.#outboxes.get(to);
     if (outbox === undefined) {
       outbox = new Outbox({
@@ -128,10 +144,12 @@ export class RedisStreamsTransport implements Transport {
     return outbox.add(bytes, options?.label);
   }
 
-  async forget(source: MessageSource): Promise<void> {
+  /** Deletes the stream entry `source` from the inbox, so that it is never redelivered. */
+  async discard(source: MessageSource): Promise<void> {
     await this.#commands.xdel(this.#inboxKey(this.self), source);
   }
 
+  /** Sends queued messages, stops reading and disconnects the blocking client. */
   async close(): Promise<void> {
     this.#closed = true;
     await Promise.all([...this.#outboxes.values()].map((outbox) => outbox.close()));
@@ -145,40 +163,41 @@ export class RedisStreamsTransport implements Transport {
         this.#inboxKey(to),
         this.#inboxEntriesMax,
         this.self,
-        joined(batch.entries),
+        encodeEntries(batch.entries),
       );
     } catch {
       this.#lost(to, batch.messageCount, "unreachable");
       return;
     }
-    let refused = 0;
-    for (const entry of batch.entries.slice(accepted)) refused += entry.messages.length;
-    if (refused > 0) this.#lost(to, refused, "inbox-full");
+    let dropped = 0;
+    for (const entry of batch.entries.slice(accepted)) dropped += entry.messages.length;
+    if (dropped > 0) this.#lost(to, dropped, "inbox-full");
   }
 
   #lost(to: RobotId, count: number, reason: LossReason): void {
     this.#handlers?.lost(to, count, reason);
   }
 
-  #open(entry: StreamEntry): void {
+  #onEntry(entry: StreamEntry): void {
     const handlers = this.#handlers!;
     const body = entry.body;
     if (body === undefined) {
-      handlers.malformed(evidenceOf(entry), "an inbox entry has no field body", entry.id);
+      handlers.malformed(evidenceOf(entry), "inbox entry has no body field", entry.id);
       return;
     }
     let envelopes: Uint8Array[];
     try {
-      if (body.length > 2 * ENTRY_BYTES_MAX) throw new RangeError("too large");
-      // Views of a plain array are cheaper than those of a Buffer, and each message makes several.
+      if (body.length > 2 * ENTRY_BYTES_MAX) throw new InvalidValueError("too large");
+      // Subarrays of a Uint8Array are cheaper than those of a Buffer, and each message needs
+      // several.
       const plain = new Uint8Array(body.buffer, body.byteOffset, body.length);
       envelopes = Batch.decode(plain).envelopes;
     } catch {
-      handlers.malformed(evidenceOf(entry), "an inbox entry is no protobuf batch", entry.id);
+      handlers.malformed(evidenceOf(entry), "inbox entry is not a protobuf batch", entry.id);
       return;
     }
     if (envelopes.length === 0 || envelopes.length > ENTRY_MESSAGES_MAX) {
-      const reason = `an inbox entry must have 1 to ${ENTRY_MESSAGES_MAX} messages: got ${envelopes.length}`;
+      const reason = `inbox entry must have 1 to ${ENTRY_MESSAGES_MAX} messages, got ${envelopes.length}`;
       handlers.malformed(evidenceOf(entry), reason, entry.id);
       return;
     }
@@ -186,8 +205,8 @@ export class RedisStreamsTransport implements Transport {
   }
 }
 
-/** Entries as {@linkcode DELIVER_SCRIPT} takes them. */
-function joined(entries: readonly OutboxEntry[]): Buffer {
+/** Encodes entries as the argument of {@linkcode DELIVER_SCRIPT}. */
+function encodeEntries(entries: readonly OutboxEntry[]): Buffer {
   let expected = 0;
   for (const { bytes, messages } of entries) {
     expected += bytes + ENTRY_OVERHEAD_BYTES + MESSAGE_OVERHEAD_BYTES * messages.length;
@@ -196,13 +215,13 @@ function joined(entries: readonly OutboxEntry[]): Buffer {
   for (const { kinds, ids, messages } of entries) {
     writer.text(kinds.join(" "));
     writer.text(ids.join(" "));
-    // A view of what the encoder wrote will do, as it is copied anyway.
+    // A view of the encoder's buffer is enough, because the writer copies it.
     writer.bytes(Batch.encode({ envelopes: messages }).finish(true));
   }
   return writer.finish();
 }
 
-/** The start of an entry as it was found: the body, or its fields as text. */
+/** Returns the start of a malformed entry for diagnosis: its body, or else its fields as text. */
 function evidenceOf(entry: StreamEntry): Uint8Array {
   const body = entry.body;
   if (body !== undefined) return body.subarray(0, EVIDENCE_BYTES_MAX);

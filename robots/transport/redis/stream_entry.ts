@@ -1,6 +1,6 @@
 /**
- * One entry of a Redis stream, as Redis gives it. There are a hundred thousand a second: what nobody
- * looks at is never made.
+ * A raw Redis stream entry. Fields are decoded lazily, because there can be 100,000 entries per
+ * second.
  *
  * @module
  */
@@ -8,17 +8,17 @@
 const BODY = Buffer.from("body");
 
 export class StreamEntry {
-  /** `milliseconds-sequence`, given by Redis. */
+  /** Entry ID assigned by Redis, in the form `milliseconds-sequence`. */
   readonly id: string;
   readonly #namesAndValues: readonly Buffer[];
 
-  /** @param namesAndValues The fields, each name before its value. */
+  /** @param namesAndValues Alternating field names and values. */
   constructor(id: Buffer, namesAndValues: readonly Buffer[]) {
     this.id = id.toString("latin1");
     this.#namesAndValues = namesAndValues;
   }
 
-  /** Every field by its name; of equal names the last counts. */
+  /** All fields by name. If a name is repeated, the last value wins. */
   get fields(): ReadonlyMap<string, Buffer> {
     const fields = new Map<string, Buffer>();
     const flat = this.#namesAndValues;
@@ -26,7 +26,7 @@ export class StreamEntry {
     return fields;
   }
 
-  /** The field `body`. Robots put it last, so that the search ends at once. */
+  /** The `body` field. The search runs backward, because robots write it last. */
   get body(): Buffer | undefined {
     const flat = this.#namesAndValues;
     for (let i = flat.length - 2; i >= 0; i -= 2) {

@@ -1,8 +1,8 @@
 /**
- * Reads one Redis stream as its only owner, and trims what it has read.
+ * Reads a Redis stream as its sole consumer and trims consumed entries.
  *
- * A blocking read has a connection of its own, a finite BLOCK and a watchdog: after a reconnect such
- * a read may otherwise never settle.
+ * Blocking reads use a dedicated connection, a finite BLOCK timeout and a watchdog, because a read
+ * may otherwise never settle after a reconnect.
  *
  * @module
  */
@@ -10,30 +10,30 @@ import type { Redis } from "ioredis";
 import { DeadlineExceeded, sleep, withDeadline } from "../../platform/deadline.ts";
 import { StreamEntry } from "./stream_entry.ts";
 
-/** How long one read waits for something new. */
+/** BLOCK timeout of each XREAD. */
 const BLOCK_MS = 1000;
 
-/** A read that takes longer than this is stuck: its connection is made anew. */
+/** A read that takes longer than this is considered stuck and triggers a reconnect. */
 const READ_DEADLINE_MS = BLOCK_MS + 2000;
 
-/** Entries in one read. */
+/** Maximum entries per read. */
 const READ_ENTRIES_MAX = 512;
 
 /** Pause after a failed read. */
 const RETRY_MS = 50;
 
-/** The largest sequence number of a millisecond: 2^64 - 1. */
+/** Largest sequence part of a stream ID: 2^64 - 1. */
 const SEQ_MAX = "18446744073709551615";
 
-/** Before every entry. */
+/** Stream ID that precedes every entry. */
 const BEGINNING = "0-0";
 
 export type { StreamEntry };
 
 export interface StreamReaderOptions {
-  /** For trimming; shared. */
+  /** Shared client used for trimming. */
   readonly commands: Redis;
-  /** For blocking reads; this reader closes it. */
+  /** Dedicated client for blocking reads. The reader closes it. */
   readonly blocking: Redis;
   readonly key: string;
 }
@@ -47,14 +47,14 @@ export class StreamReader {
 
   constructor(options: StreamReaderOptions) {
     this.#options = options;
-    // Behind a new connection there may be a new, empty Redis whose ids are smaller. What was read
-    // was trimmed, so that beginning again costs at most a few repeated messages.
+    // After a reconnect, Redis may have restarted empty and may assign lower IDs. Consumed entries
+    // are trimmed, so rereading from the start yields at most a few duplicates.
     options.blocking.on("ready", () => {
       this.#lastId = BEGINNING;
     });
   }
 
-  /** Begins to read; `onEntry` gets each entry once, unless a trim was lost. */
+  /** Starts reading. `onEntry` receives each entry once, unless a trim fails. */
   start(onEntry: (entry: StreamEntry) => void): void {
     this.#loop = this.#run(onEntry);
   }
@@ -85,7 +85,7 @@ export class StreamReader {
           onEntry(entry);
         }
       } catch (error) {
-        // At once, or it would be read again in every life.
+        // Trim immediately, or the failing entry would be redelivered after every restart.
         this.#trim(this.#lastId);
         throw error;
       }
@@ -107,25 +107,25 @@ export class StreamReader {
     return entriesOf(reply);
   }
 
-  /** Trims after what the entries led to, such as an answer, has been sent. */
+  /** Defers the trim so that responses to the entries are sent first. */
   #trimSoon(id: string): void {
     clearImmediate(this.#trimming);
     this.#trimming = setImmediate(() => this.#trim(id));
   }
 
-  /** Removes everything up to `id`. */
+  /** Removes all entries up to and including `id`. */
   #trim(id: string): void {
     const [ms = "", seq = ""] = id.split("-");
     this.#trimBefore(seq === SEQ_MAX ? `${BigInt(ms) + 1n}-0` : `${ms}-${BigInt(seq) + 1n}`);
   }
 
-  /** Best effort: what stays is at worst read again. */
+  /** Trims on a best-effort basis. At worst, untrimmed entries are read again. */
   #trimBefore(id: string): void {
     this.#options.commands.xtrim(this.#options.key, "MINID", id).catch(() => {});
   }
 }
 
-/** The entries of an XREAD of one stream. */
+/** Parses the reply to a single-stream XREAD. */
 function entriesOf(reply: unknown): StreamEntry[] {
   if (reply === null) return [];
   const [[, rows]] = reply as [[Buffer, [Buffer, Buffer[]][]]];

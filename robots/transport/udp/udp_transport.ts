@@ -1,5 +1,5 @@
 /**
- * Messages between processes over UDP.
+ * Reliable, unordered and optionally encrypted messaging over UDP.
  *
  * @module
  */
@@ -12,17 +12,26 @@ import { DatagramSocket } from "./datagram_socket.ts";
 
 export type { DatagramTransport } from "../datagrams/datagram_transport.ts";
 export type { PeerInfo } from "../datagrams/endpoint.ts";
+export { KeyRequiredError } from "../datagrams/datagram_transport.ts";
+export { InvalidValueError } from "../../errors.ts";
+export { TransportClosedError } from "../transport.ts";
 
+/** Options for {@linkcode openUdpTransport}. */
 export interface UdpTransportOptions extends DatagramTransportOptions {
+  /** The local node ID: 1 to 64 letters, digits, `_`, `.` or `-`. */
   readonly self: string;
-  /** @default "127.0.0.1" */
+  /** Address to listen on. @default "127.0.0.1" */
   readonly host?: string;
-  /** @default 0, any free one */
+  /** UDP port to listen on. @default 0 (any free port) */
   readonly port?: number;
 }
 
 /**
- * Opens the transport of one life of a robot. Its address is `host:port`.
+ * Binds a UDP socket and returns a transport whose `address` is `host:port`.
+ *
+ * @throws InvalidValueError if the ID or a key is invalid.
+ * @throws KeyRequiredError if `host` is not loopback and neither `keys` nor `insecure` is set.
+ * @throws Error with a system code such as `EADDRINUSE` if the socket cannot be bound.
  *
  * @example
  * ```ts
@@ -38,13 +47,9 @@ export interface UdpTransportOptions extends DatagramTransportOptions {
  *     await Promise.all([a.close(), b.close()]);
  *   },
  * });
- * a.learn(b.self, b.address);
+ * a.setAddress(b.self, b.address);
  * await a.send(b.self, new TextEncoder().encode("hello"));
  * ```
- *
- * @throws RangeError for a name that no robot can have, or a key of another length.
- * @throws UserError without a key, unless only this machine can reach it or `insecure` says so.
- * @throws Error when the address cannot be used.
  */
 export async function openUdpTransport(options: UdpTransportOptions): Promise<DatagramTransport> {
   const { self, host = "127.0.0.1", port = 0 } = options;

@@ -1,6 +1,5 @@
 /**
- * Goal: what was saved is what the next life begins with; what is new is written once and together; and
- * a state that changes for ever does not fill the disk.
+ * Tests that `EntryJournal` restores saved state, batches new entries and stays bounded in size.
  */
 import { describe, expect, it } from "vitest";
 import { equalStates } from "../../../robots/crdt/entries.ts";
@@ -10,11 +9,11 @@ import { EntryJournal } from "../../../robots/gossip/entry_journal.ts";
 import { MemoryDisk } from "../../../robots/storage/disk.ts";
 import { DiskJournal } from "../../../robots/storage/disk_journal.ts";
 import { Reconcilable } from "../../../robots/reconcile/reconcilable.ts";
-import { FullDisk } from "../../apps/glomers/lives.ts";
+import { FullDisk } from "../../apps/glomers/disks.ts";
 
 const FILE = "entries";
 
-/** A set with its journal; the next one on the same disk is the next life. */
+/** Opens a journaled set. Opening another on the same disk simulates a restart. */
 function setOn(disk: MemoryDisk) {
   const set = new GSet();
   return { set, journal: new EntryJournal(new DiskJournal(disk, FILE), new Reconcilable(set)) };
@@ -28,8 +27,8 @@ function counterOn(disk: MemoryDisk, name: string) {
   };
 }
 
-describe("a journal", () => {
-  it("gives the next life what was saved, and no more", () => {
+describe("EntryJournal", () => {
+  it("restores only the saved entries after a restart", () => {
     const disk = new MemoryDisk();
     const { set, journal } = setOn(disk);
     set.add("x");
@@ -43,7 +42,7 @@ describe("a journal", () => {
     expect(equalStates(setOn(disk).set, set)).toBe(true);
   });
 
-  it("is written once for all that is new, and not when nothing is, nor for what it held", () => {
+  it("writes new entries as one record and writes nothing if there are none", () => {
     const disk = new MemoryDisk();
     const { set, journal } = setOn(disk);
     for (let n = 0; n < 50; n++) set.add(`element ${n}`);
@@ -57,11 +56,11 @@ describe("a journal", () => {
     expect([...disk.records(FILE)]).toHaveLength(1);
   });
 
-  it("holds the last of what was replaced, and stays small over many lives", () => {
+  it("keeps the latest value and stays small across updates and restarts", () => {
     const disk = new MemoryDisk();
-    for (let generations = 1; generations <= 3; generations++) {
-      const { counter, journal } = counterOn(disk, `life ${generations}`);
-      expect(counter.value).toBe(10_000 * (generations - 1));
+    for (let generation = 1; generation <= 3; generation++) {
+      const { counter, journal } = counterOn(disk, `node ${generation}`);
+      expect(counter.value).toBe(10_000 * (generation - 1));
       for (let n = 0; n < 10_000; n++) {
         counter.increment();
         journal.save();
@@ -72,16 +71,19 @@ describe("a journal", () => {
     expect(counterOn(disk, "another").counter.value).toBe(30_000);
   });
 
-  it("lets nobody believe that it has saved when the disk is full, and tries again", () => {
+  it("throws on every save() while the disk is full", () => {
     const disk = new FullDisk();
     const { set, journal } = setOn(disk);
     set.add("x");
     for (let tries = 0; tries < 2; tries++) expect(() => journal.save()).toThrow("no space left");
   });
 
-  it.each([[], [0, 0], [3, 1, 1, 98]])("of something else is no state: %j", (...bytes) => {
-    const disk = new MemoryDisk();
-    disk.append(FILE, Uint8Array.from(bytes));
-    expect(() => setOn(disk)).toThrow("the journal must hold entries of this state");
-  });
+  it.each([[], [0, 0], [3, 1, 1, 98]])(
+    "rejects a record that does not contain valid entries: %j",
+    (...bytes) => {
+      const disk = new MemoryDisk();
+      disk.append(FILE, Uint8Array.from(bytes));
+      expect(() => setOn(disk)).toThrow("a record has invalid entries for this data type");
+    },
+  );
 });

@@ -1,7 +1,4 @@
-/**
- * Goal: a data type on the engine over messages of nodes: news travel soon and once, whatever got lost is
- * repaired, and a settled cluster costs next to nothing.
- */
+/** Tests CRDT gossip over node messages: batched pushes, anti-entropy repair and idle traffic. */
 import { describe, expect, it } from "vitest";
 
 import { equalStates } from "../../../robots/crdt/entries.ts";
@@ -9,7 +6,7 @@ import { GSet } from "../../../robots/crdt/g_set.ts";
 import { LwwMap } from "../../../robots/crdt/lww_map.ts";
 import { robotId } from "../../../robots/engine/ids.ts";
 import { SYNC_CODEC } from "../../../robots/engine/state_replica.ts";
-import { type Gossip, gossiping, type GossipOptions } from "../../../robots/gossip/gossip.ts";
+import { type Gossip, startGossip, type GossipOptions } from "../../../robots/gossip/gossip.ts";
 import { badLinks } from "../../../coordinator/workbench/plan.ts";
 import { gossipOptions } from "../../../robots/gossip/options.ts";
 import { GossipReplica } from "../../../robots/gossip/gossip_replica.ts";
@@ -18,76 +15,81 @@ import type { Node } from "../../../robots/node/node.ts";
 import { decodeMessage } from "../../../robots/runtime/envelope.ts";
 import { STRATEGY_NAMES } from "../../../robots/reconcile/strategy.ts";
 import { nodes, trial } from "../../workbench/parts/trial.ts";
-import { HandDriven, readyNode } from "../node/fixture.ts";
+import { NodeHarness, readyNode } from "../node/fixture.ts";
 
 const PEER = robotId("n2");
 const FROM_PEER = { from: PEER, generation: 1, seq: 1 };
 
-/** A node that gossips a set, and what it is made of. */
-function setNode(options: GossipOptions = {}, luck = 0, id = "n1", ids = ["n1", "n2", "n3"]) {
+/** Creates an initialized node that replicates a set. */
+function setNode(
+  options: GossipOptions = {},
+  randomValue = 0,
+  id = "n1",
+  ids = ["n1", "n2", "n3"],
+) {
   const set = new GSet();
   let gossip: Gossip | undefined;
-  const program = (generation: Node): void => {
-    gossip = gossiping(generation, set, options);
+  const program = (self: Node): void => {
+    gossip = startGossip(self, set, options);
   };
-  const node = new HandDriven(program, { luck });
-  node.hear({ type: "init", msg_id: 1, node_id: id, node_ids: ids }, "c0");
+  const node = new NodeHarness(program, { random: randomValue });
+  node.receive({ type: "init", msg_id: 1, node_id: id, node_ids: ids }, "c0");
   node.bodies();
   return { node, set, gossip: gossip! };
 }
 
-function decoded({ bytes }: Body) {
+function decode({ bytes }: Body) {
   const outcome = decodeMessage(Buffer.from(bytes as string, "base64"), SYNC_CODEC);
   if (!outcome.ok) throw new Error(outcome.problem);
   return outcome.message;
 }
 
-/** Entries that a push carries, in words. */
-function told(bodies: readonly Body[]): string[][] {
+/** Decodes the set elements carried by each push message. */
+function pushedElements(bodies: readonly Body[]): string[][] {
   return bodies.map((body) => {
     const other = new GSet();
     const replica = new GossipReplica(other);
-    replica.merge(decoded(body).update!, FROM_PEER, 0);
+    replica.merge(decode(body).update!, FROM_PEER, 0);
     return [...other.elements()];
   });
 }
 
-describe("news", () => {
-  it("wait for company, and go to every peer in one message", async () => {
+describe("push gossip", () => {
+  it("batches writes for pushMs and sends one message per peer", async () => {
     const { node, set } = setNode({ pushMs: 20 });
-    await node.pass(100);
+    await node.advance(100);
     node.bodies();
     set.add("x");
-    await node.pass(10);
+    await node.advance(10);
     set.add("y");
-    await node.pass(9);
+    await node.advance(9);
     expect(node.bodies()).toEqual([]);
-    await node.pass(1);
-    expect(told(node.bodies())).toEqual([
+    await node.advance(1);
+    expect(pushedElements(node.bodies())).toEqual([
       ["x", "y"],
       ["x", "y"],
     ]);
-    await node.pass(300);
+    await node.advance(300);
     expect(node.bodies()).toEqual([]);
   });
 
-  it("go at once when somebody must not wait, and not again", async () => {
+  it("sends pending writes immediately and only once on push()", async () => {
     const { node, set, gossip } = setNode({ pushMs: 20 });
-    await node.pass(100);
+    await node.advance(100);
     node.bodies();
     set.add("x");
     gossip.push();
-    expect(told(node.bodies())).toEqual([["x"], ["x"]]);
+    expect(pushedElements(node.bodies())).toEqual([["x"], ["x"]]);
     gossip.push();
-    await node.pass(300);
+    await node.advance(300);
     expect(node.bodies()).toEqual([]);
   });
 
-  it("are what stands there when they go, not what was replaced", () => {
+  it("sends only the latest value of an overwritten key", () => {
     const map = new LwwMap("a");
     const replica = new GossipReplica(map);
     for (let n = 0; n < 100; n++) map.set("x", Uint8Array.of(n), n);
-    expect(replica.newsCount).toBe(1);
+    expect(replica.pendingCount).toBe(1);
     expect(replica.pushNext()).toBe(true);
     const other = new LwwMap("b");
     const receiver = new GossipReplica(other);
@@ -97,9 +99,9 @@ describe("news", () => {
   });
 
   it.each([
-    ["stay here when everybody is told by whoever wrote", false],
-    ["go on when only some are", true],
-  ])("learned of others %s", (_, forwards) => {
+    ["only local entries if forwarding is off", false],
+    ["local and remote entries if forwarding is on", true],
+  ])("queues %s", (_, forwards) => {
     const [a, b] = [new GSet(), new GSet()];
     const [sender, receiver] = [
       new GossipReplica(a),
@@ -109,26 +111,28 @@ describe("news", () => {
     sender.pushNext();
     for (const message of sender.begin(PEER, 0)) receiver.merge(message, FROM_PEER, 0);
     expect(b.has("x")).toBe(true);
-    expect(receiver.newsCount).toBe(forwards ? 1 : 0);
+    expect(receiver.pendingCount).toBe(forwards ? 1 : 0);
     b.add("y");
-    expect(receiver.newsCount).toBe(forwards ? 2 : 1);
+    expect(receiver.pendingCount).toBe(forwards ? 2 : 1);
   });
 
   it.each([
     [1, 1],
     [2, 0],
-  ])("with a fanout of %i among two peers are told on %i times", async (fanout, times) => {
-    const [teller, hearer] = [setNode({}, 0, "n2"), setNode({ fanout, pushMs: 20 })];
-    await hearer.node.pass(100);
-    hearer.node.bodies();
-    teller.set.add("x");
-    teller.gossip.push();
-    hearer.node.hear(teller.node.bodies()[0]!, "n2");
-    await hearer.node.pass(20);
-    expect(told(hearer.node.bodies())).toEqual(Array.from({ length: times }, () => ["x"]));
+  ])("with two peers and a fanout of %i, forwards an entry %i times", async (fanout, times) => {
+    const [sender, receiver] = [setNode({}, 0, "n2"), setNode({ fanout, pushMs: 20 })];
+    await receiver.node.advance(100);
+    receiver.node.bodies();
+    sender.set.add("x");
+    sender.gossip.push();
+    receiver.node.receive(sender.node.bodies()[0]!, "n2");
+    await receiver.node.advance(20);
+    expect(pushedElements(receiver.node.bodies())).toEqual(
+      Array.from({ length: times }, () => ["x"]),
+    );
   });
 
-  it("do not come back to be told again", () => {
+  it("does not forward an entry it already has", () => {
     const a = new GSet();
     const replica = new GossipReplica(a, { forwards: () => true });
     a.add("x");
@@ -137,43 +141,43 @@ describe("news", () => {
     expect(replica.pushNext()).toBe(false);
   });
 
-  it("are old when somebody comes to a node that was alone", () => {
+  it("clears the push queue if the node has no peers", () => {
     const set = new GSet();
     const replica = new GossipReplica(set);
     set.add("x");
     expect(replica.pushNext(true)).toBe(false);
     expect(replica.begin(PEER, 0)).toEqual([]);
-    expect(replica.newsCount).toBe(0);
+    expect(replica.pendingCount).toBe(0);
   });
 
-  it("beyond a burst are left to conversations, and memory is given back", () => {
+  it("sends at most one burst and clears the rest of the queue", () => {
     const set = new GSet();
     const replica = new GossipReplica(set);
     for (let n = 0; n < 40; n++) set.add(String(n).padStart(100_000, "x"));
     expect(replica.pushNext()).toBe(true);
     expect(replica.begin(PEER, 0).length).toBe(16);
-    expect(replica.newsCount).toBe(0);
+    expect(replica.pendingCount).toBe(0);
     expect(replica.pushNext()).toBe(false);
   });
 });
 
-describe("greetings", () => {
-  it("go to one peer a period, to each of them in turn by chance, and say only how it stands", async () => {
+describe("anti-entropy", () => {
+  it("sends one small sync request per period", async () => {
     const { node, set } = setNode({ periodMs: 500 });
-    set.add("a long text that no greeting has room for".repeat(10));
-    await node.pass(100);
+    set.add("a string too long to fit in a sync request".repeat(10));
+    await node.advance(100);
     node.bodies();
-    await node.pass(5000);
-    const greetings = node.bodies();
-    expect(greetings).toHaveLength(10);
-    for (const body of greetings) expect(decoded(body).update!.length).toBeLessThan(20);
+    await node.advance(5000);
+    const requests = node.bodies();
+    expect(requests).toHaveLength(10);
+    for (const body of requests) expect(decode(body).update!.length).toBeLessThan(20);
   });
 
-  it("reach each peer as often as any other", async () => {
+  it("syncs with exactly the selected peer in each round", async () => {
     const reached = new Map<string, number>();
     const replica = new GossipReplica(new GSet());
     for (let round = 0; round < 300; round++) {
-      replica.converseNext(round % 3);
+      replica.syncNext(round % 3);
       for (const peer of ["n2", "n3", "n4"]) {
         const messages = replica.begin(robotId(peer), 0).length;
         reached.set(peer, (reached.get(peer) ?? 0) + messages);
@@ -183,23 +187,23 @@ describe("greetings", () => {
   });
 
   it.each(STRATEGY_NAMES.filter((name) => name !== "delta"))(
-    "repair what pushes lost: %s",
+    "repairs lost pushes with the %s strategy",
     async (strategy) => {
       const ids = ["n1", "n2"];
       const a = setNode({ strategy }, 0, "n1", ids);
       const b = setNode({ strategy }, 0, "n2", ids);
       for (let n = 0; n < 50; n++) (n % 2 ? a : b).set.add(`element ${n}`);
-      await a.node.pass(100);
-      await b.node.pass(100);
+      await a.node.advance(100);
+      await b.node.advance(100);
       a.node.bodies();
       b.node.bodies();
       for (let round = 0; round < 5; round++) {
-        await a.node.pass(500);
-        await b.node.pass(500);
+        await a.node.advance(500);
+        await b.node.advance(500);
         for (let turns = 0; turns < 20; turns++) {
           const [fromA, fromB] = [a.node.bodies(), b.node.bodies()];
-          for (const body of fromA) b.node.hear(body, "n1");
-          for (const body of fromB) a.node.hear(body, "n2");
+          for (const body of fromA) b.node.receive(body, "n1");
+          for (const body of fromB) a.node.receive(body, "n2");
         }
       }
       expect(equalStates(a.set, b.set)).toBe(true);
@@ -209,68 +213,71 @@ describe("greetings", () => {
   );
 });
 
-describe("a life", () => {
-  it("has another number than the one before, so that message ids never come again", async () => {
-    const generations = [0.1, 0.2].map((luck) => {
-      const { node, set, gossip } = setNode({}, luck);
+describe("a gossiping node", () => {
+  it("picks a new generation on each start so that message IDs are not reused", async () => {
+    const generations = [0.1, 0.2].map((randomValue) => {
+      const { node, set, gossip } = setNode({}, randomValue);
       set.add("x");
       gossip.push();
-      return decoded(node.bodies()[0]!).generation;
+      return decode(node.bodies()[0]!).generation;
     });
     expect(new Set(generations).size).toBe(2);
     expect(generations.every((generation) => generation >= 1)).toBe(true);
   });
 
-  it("asks at once for what it may have forgotten", async () => {
+  it("sends a sync request immediately on startup", async () => {
     const { node } = setNode();
-    await node.pass(0);
+    await node.advance(0);
     expect(node.bodies()).toHaveLength(1);
   });
 
-  it("says what it refused, but not for ever", () => {
+  it("logs at most 20 rejected messages", () => {
     const { node } = setNode();
-    for (let n = 0; n < 1000; n++) node.hear({ type: "gossip", bytes: "AAAA" }, "n2");
+    for (let n = 0; n < 1000; n++) node.receive({ type: "gossip", bytes: "AAAA" }, "n2");
     expect(node.logged).toHaveLength(20);
-    expect(node.logged[0]).toBe("refused gossip of n2: the checksum does not match (3 bytes)");
-    expect(node.broken).toEqual([]);
+    expect(node.logged[0]).toBe("rejected gossip from n2: the checksum does not match (3 bytes)");
+    expect(node.errors).toEqual([]);
   });
 
-  it("is silent after it was stopped", async () => {
+  it("sends nothing after stop()", async () => {
     const { node, set, gossip } = setNode();
     set.add("x");
     void gossip.stop();
     set.add("y");
     gossip.push();
-    await node.pass(10_000);
+    await node.advance(10_000);
     expect(node.bodies()).toEqual([]);
     expect(node.logged).toEqual([]);
   });
 
-  it("alone says nothing, and waits for nothing", async () => {
+  it("sends no messages and sets no timers without peers", async () => {
     const { node, set } = setNode({}, 0, "n1", ["n1"]);
     set.add("x");
-    expect(node.waiting).toBe(0);
-    await node.pass(1000);
+    expect(node.pendingTimers).toBe(0);
+    await node.advance(1000);
     expect(node.bodies()).toEqual([]);
   });
 });
 
-describe("what it costs", () => {
-  it.each([3, 5, 25])("a settled cluster of %i: a message a node and period", async (count) => {
-    const { outcome } = await trial("../../apps/glomers/g_set", {
-      workload: "g-set",
-      nodes: nodes(count),
-      rate: 0,
-      timeLimitMs: 10_000,
-      args: ["--period-ms", "500"],
-    });
-    const seconds = outcome.record.endedNs / 1e9;
-    const expected = 2 * count * seconds + count;
-    expect(outcome.net.servers.msgCount).toBeLessThanOrEqual(expected);
-    expect(outcome.net.servers.msgCount).toBeGreaterThan(0.8 * expected);
-  });
+describe("gossip traffic", () => {
+  it.each([3, 5, 25])(
+    "an idle cluster of %i sends one message per node per period",
+    async (count) => {
+      const { outcome } = await trial("../../apps/glomers/g_set", {
+        workload: "g-set",
+        nodes: nodes(count),
+        rate: 0,
+        timeLimitMs: 10_000,
+        args: ["--period-ms", "500"],
+      });
+      const seconds = outcome.record.endedNs / 1e9;
+      const expected = 2 * count * seconds + count;
+      expect(outcome.net.servers.msgCount).toBeLessThanOrEqual(expected);
+      expect(outcome.net.servers.msgCount).toBeGreaterThan(0.8 * expected);
+    },
+  );
 
-  it("with a fanout, 25 nodes still come to hold the same", async () => {
+  it("25 nodes converge with a fanout of 3 over faulty links", async () => {
     for (const seed of ["1", "2", "3"]) {
       const { outcome } = await trial("../../apps/glomers/g_set", {
         workload: "g-set",
@@ -280,13 +287,13 @@ describe("what it costs", () => {
         faults: badLinks(0.1),
         args: ["--fanout", "3", "--push-ms", "20"],
       });
-      expect(outcome.complaints).toEqual([]);
+      expect(outcome.problems).toEqual([]);
     }
   });
 });
 
-describe("options", () => {
-  it("have defaults, and are read from the command line", () => {
+describe("gossip options", () => {
+  it("applies defaults and parses command-line flags", () => {
     expect(gossipOptions([])).toMatchObject({ periodMs: 500, pushMs: 20, strategy: "auto" });
     expect(gossipOptions([], { pushMs: 50 }).pushMs).toBe(50);
     const args = ["--period-ms", "9", "--push-ms=0", "--fanout", "2", "--strategy", "riblt"];
@@ -295,16 +302,16 @@ describe("options", () => {
   });
 
   it.each([["--strategy", "best"], ["--fanout", "0"], ["--push-ms", "-1"], ["--loud"]])(
-    "refuse %s %s",
+    "rejects %s %s",
     (...args) => {
       expect(() => gossipOptions(args)).toThrow(Error);
     },
   );
 
-  it("that make no sense are refused", () => {
+  it("rejects out-of-range values", () => {
     for (const options of [{ periodMs: 0 }, { pushMs: -1 }, { fanout: 0 }, { fanout: NaN }]) {
-      const node = readyNode((generation: Node) => void gossiping(generation, new GSet(), options));
-      expect(String(node.broken)).toMatch(/cannot gossip because/);
+      const node = readyNode((self: Node) => void startGossip(self, new GSet(), options));
+      expect(String(node.errors)).toMatch(/must be at least/);
     }
   });
 });

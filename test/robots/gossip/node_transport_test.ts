@@ -1,6 +1,6 @@
 /**
- * Goal: messages of nodes carry the engine's as any medium does. The whole suite of conformance is not
- * for them: a node does not hear that a receiver is full or gone.
+ * Tests `NodeTransport`. Only part of the conformance suite applies, because a node cannot detect
+ * that a receiver is full or down.
  */
 import { describe, expect, it } from "vitest";
 
@@ -9,15 +9,15 @@ import { ClusterClock } from "../../../robots/gossip/cluster_clock.ts";
 import { NodeTransport, RobotNames } from "../../../robots/gossip/node_transport.ts";
 import type { Message } from "../../../robots/node/message.ts";
 import type { Content, Handler } from "../../../robots/node/node.ts";
-import { MESSAGE_BYTES_MAX, TransportClosed } from "../../../robots/transport/transport.ts";
-import { type Bench, join, message } from "../../conformance/bench.ts";
+import { MESSAGE_BYTES_MAX, TransportClosedError } from "../../../robots/transport/transport.ts";
+import { type Harness, join, message } from "../../conformance/harness.ts";
 import { faultConformance } from "../../conformance/fault_conformance.ts";
 import { stateConformance } from "../../conformance/state_conformance.ts";
 
 const NAMES = "abcdefgh".split("");
 
-/** Nodes that hear each other's messages in order, a moment later. */
-class Post {
+/** A fake network that delivers node messages asynchronously and in order. */
+class FakeNetwork {
   readonly #handlers = new Map<string, Handler<never>>();
   readonly names = new RobotNames(NAMES);
 
@@ -36,25 +36,25 @@ class Post {
   }
 }
 
-function bench(): Promise<Bench> {
-  const post = new Post();
+function createHarness(): Promise<Harness> {
+  const network = new FakeNetwork();
   return Promise.resolve({
-    transport: (id: RobotId) => Promise.resolve(post.transport(id)),
+    transport: (id: RobotId) => Promise.resolve(network.transport(id)),
     lossless: true,
     unreadMessagesMax: 1001,
     dispose: () => Promise.resolve(),
   });
 }
 
-describe("the transport over messages of nodes, under faults", () => {
-  faultConformance(bench);
+describe("NodeTransport under faults", () => {
+  faultConformance(createHarness);
 });
-describe("the transport over messages of nodes, with replicas", () => {
-  stateConformance(bench);
+describe("NodeTransport with CRDT replicas", () => {
+  stateConformance(createHarness);
 });
 
-describe("a transport", () => {
-  it("delivers the exact bytes, from none to the largest message, and refuses more", async () => {
+describe("NodeTransport", () => {
+  it("delivers messages up to the size limit unchanged and rejects larger ones", async () => {
     const [a, b] = await pair();
     for (const size of [0, 1, 2, 3, 255, MESSAGE_BYTES_MAX]) {
       const bytes = Uint8Array.from({ length: size }, (_, n) => n * 7);
@@ -67,41 +67,41 @@ describe("a transport", () => {
     await expect(a.transport.send(b.id, large)).rejects.toThrow(RangeError);
   });
 
-  it("rejects what is sent after close, and delivers nothing any more", async () => {
+  it("rejects sends and stops delivering after close()", async () => {
     const [a, b] = await pair();
     await b.transport.close();
     await b.transport.close();
     await a.transport.send(b.id, message("late"));
     await settled();
     expect(b.received).toEqual([]);
-    await expect(b.transport.send(a.id, message("late"))).rejects.toThrow(TransportClosed);
+    await expect(b.transport.send(a.id, message("late"))).rejects.toThrow(TransportClosedError);
   });
 
   it.each([
-    [{ bytes: 5 }, "its bytes are no text"],
-    [{}, "its bytes are no text"],
-    [{ bytes: "a" }, "its bytes are not base64"],
-    [{ bytes: "AA=A" }, "its bytes are not base64"],
-    [{ bytes: "A".repeat(2 * MESSAGE_BYTES_MAX) }, `more than ${MESSAGE_BYTES_MAX} bytes`],
-  ])("tells of %j", async (fields, reason) => {
-    expect(await flawOf("b", fields)).toBe(reason);
+    [{ bytes: 5 }, "bytes field is not a string"],
+    [{}, "bytes field is not a string"],
+    [{ bytes: "a" }, "bytes field is not valid base64"],
+    [{ bytes: "AA=A" }, "bytes field is not valid base64"],
+    [{ bytes: "A".repeat(2 * MESSAGE_BYTES_MAX) }, `message exceeds ${MESSAGE_BYTES_MAX} bytes`],
+  ])("reports %j as malformed", async (fields, reason) => {
+    expect(await malformedReason("b", fields)).toBe(reason);
   });
 
-  it("tells of what comes from a stranger", async () => {
-    expect(await flawOf("c7", { bytes: "AAAA" })).toBe("its sender is no node");
-    expect(await flawOf("b", { bytes: "AAAA" })).toBeUndefined();
+  it("reports a message from an unknown sender as malformed", async () => {
+    expect(await malformedReason("c7", { bytes: "AAAA" })).toBe("sender is not a cluster node");
+    expect(await malformedReason("b", { bytes: "AAAA" })).toBeUndefined();
   });
 });
 
-describe("names of robots", () => {
-  it("are those of the nodes", () => {
+describe("RobotNames", () => {
+  it("uses node IDs that are valid robot IDs unchanged", () => {
     const names = new RobotNames(["n1", "n0"]);
     expect(names.robots).toEqual(["n0", "n1"]);
     expect(names.robotOf("n1")).toBe("n1");
     expect(names.robotOf("c1")).toBeUndefined();
   });
 
-  it("are numbers for nodes with names that no robot can have, the same at all nodes", () => {
+  it("assigns consistent numbered IDs if a node ID is not a valid robot ID", () => {
     const nodes = ["n-1", "ä", "n".repeat(100), "n2"];
     const names = new RobotNames(nodes);
     const others = new RobotNames(nodes.toReversed());
@@ -115,8 +115,8 @@ describe("names of robots", () => {
   });
 });
 
-describe("the clock of a cluster", () => {
-  it("goes on from the latest time that it has heard of", () => {
+describe("ClusterClock", () => {
+  it("advances from the latest observed time and ignores invalid timestamps", () => {
     let localMs = 10;
     const clock = new ClusterClock(() => localMs);
     expect(clock.now()).toBe(10);
@@ -124,7 +124,7 @@ describe("the clock of a cluster", () => {
     localMs = 15;
     expect(clock.now()).toBe(5005);
     clock.observe(100);
-    for (const nothing of ["6000", undefined, NaN, Infinity]) clock.observe(nothing);
+    for (const invalid of ["6000", undefined, NaN, Infinity]) clock.observe(invalid);
     expect(clock.now()).toBe(5005);
   });
 });
@@ -134,19 +134,19 @@ function settled(): Promise<void> {
 }
 
 async function pair() {
-  const opened = await bench();
+  const opened = await createHarness();
   return [await join(opened, "a"), await join(opened, "b")] as const;
 }
 
-async function flawOf(src: string, fields: object): Promise<string | undefined> {
-  const post = new Post();
-  let flaw: string | undefined;
-  await post.transport("a" as RobotId).start({
+async function malformedReason(src: string, fields: object): Promise<string | undefined> {
+  const network = new FakeNetwork();
+  let reported: string | undefined;
+  await network.transport("a" as RobotId).start({
     message: () => {},
-    malformed: (_evidence, reason) => (flaw = reason),
+    malformed: (_evidence, reason) => (reported = reason),
     lost: () => {},
   });
-  post.deliver({ src, dest: "a", body: { type: "gossip", ...fields } });
+  network.deliver({ src, dest: "a", body: { type: "gossip", ...fields } });
   await settled();
-  return flaw;
+  return reported;
 }

@@ -1,11 +1,9 @@
-/**
- * Goal: whoever reads changes gets each of them, or the latest of a key, however many calls wait.
- */
+/** Tests the change queue behind `Mesh.changes()`. */
 import { expect, test } from "vitest";
 
 import { ChangeQueue } from "../../../robots/mesh/changes.ts";
 
-test("calls that wait are answered in their order, and all of them at the end", async () => {
+test("resolves pending next() calls in order and completes the rest on return()", async () => {
   const queue = new ChangeQueue<{ readonly key: string }>(() => {});
   const waiting = [queue.next(), queue.next(), queue.next()];
   queue.add({ key: "a" });

@@ -1,11 +1,11 @@
-/**
- * Goal: a clock that is an hour off keeps nobody's writes from counting, brings none back, and is named.
- */
-import { describe, expect, test } from "vitest";
+/** Tests that a skewed clock is reported and neither blocks writes nor resurrects old values. */
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 
 import { randomBelow } from "../../../robots/engine/random.ts";
 import { MeshMap } from "../../../robots/mesh/collections.ts";
-import { wrongClocks } from "../../../robots/mesh/mesh_clock.ts";
+import { findSkewedNodes } from "../../../robots/mesh/mesh_clock.ts";
+import { Mesh } from "../../../robots/mesh/mod.ts";
+import { MemoryNetwork } from "../../../robots/mod.ts";
 import { runs } from "../../support/runs.ts";
 import { MeshWorld, type WorldNode } from "./mesh_world.ts";
 
@@ -13,56 +13,85 @@ const HOUR_MS = 3_600_000;
 const IDS = ["a", "b", "c", "d", "e"];
 const WRITES = runs(100, 10_000);
 
-/** Begins one after the other; the clock of `wrong` is off. */
-function meshWith(wrong: string, aheadMs: number): [MeshWorld, WorldNode[]] {
+/** Starts the nodes one by one, offsetting the clock of `skewedId` by `aheadMs`. */
+function meshWith(skewedId: string, aheadMs: number): [MeshWorld, WorldNode[]] {
   const world = new MeshWorld();
   const nodes = IDS.map((id) => {
-    const node = world.begin(id, {}, id === wrong ? aheadMs : 0);
-    world.pass(3000);
+    const node = world.start(id, {}, id === skewedId ? aheadMs : 0);
+    world.advance(3000);
     return node;
   });
-  world.pass(10_000);
+  world.advance(10_000);
   return [world, nodes];
 }
 
-const CLOCKS = ["a", "c"].flatMap((wrong) =>
-  [HOUR_MS, -HOUR_MS].map((aheadMs) => [wrong, aheadMs] as const),
+const CLOCKS = ["a", "c"].flatMap((skewedId) =>
+  [HOUR_MS, -HOUR_MS].map((aheadMs) => [skewedId, aheadMs] as const),
 );
 
-describe.each(CLOCKS)("when the clock of %s is off by %i ms", (wrong, aheadMs) => {
-  test("every node names it, and no other one", () => {
-    const [, nodes] = meshWith(wrong, aheadMs);
-    for (const { core } of nodes) expect(core.wrongClocks).toEqual([wrong]);
-  });
-
-  test(`each of ${WRITES} writes counts until the next one, also of nodes that were cut off`, () => {
-    const [world, nodes] = meshWith(wrong, aheadMs);
+describe.each(CLOCKS)("when the clock of %s is off by %i ms", (skewedId, aheadMs) => {
+  test(`the latest write wins in each of ${WRITES} rounds, even from a partitioned node`, () => {
+    const [world, nodes] = meshWith(skewedId, aheadMs);
     for (let value = 0; value < WRITES; value++) {
-      const cut = IDS[randomBelow(world.random, IDS.length)];
-      const isCut = world.random() < 0.2;
-      if (isCut) world.loses = (from, to) => from === cut || to === cut;
-      for (const at of [randomBelow(world.random, IDS.length), IDS.indexOf(cut!)]) {
+      const isolated = IDS[randomBelow(world.random, IDS.length)];
+      const isPartitioned = world.random() < 0.2;
+      if (isPartitioned) world.shouldDrop = (from, to) => from === isolated || to === isolated;
+      for (const at of [randomBelow(world.random, IDS.length), IDS.indexOf(isolated!)]) {
         new MeshMap(nodes[at]!.store, "").set("x", [value, at]);
-        world.pass(100);
+        world.advance(100);
       }
-      world.loses = () => false;
-      world.pass(isCut ? 2000 : 100);
-      const shown = nodes.map(({ store }) => new MeshMap(store, "").get("x"));
-      expect(shown).toEqual(IDS.map(() => [value, IDS.indexOf(cut!)]));
-      // It may also be set right, or wrong, while the node runs.
-      if (value % 10 === 9) world.aheadMs.set(wrong, world.aheadMs.get(wrong) === 0 ? aheadMs : 0);
+      world.shouldDrop = () => false;
+      world.advance(isPartitioned ? 2000 : 100);
+      const values = nodes.map(({ store }) => new MeshMap(store, "").get("x"));
+      expect(values).toEqual(IDS.map(() => [value, IDS.indexOf(isolated!)]));
+      // Also make the clock jump while the node is running.
+      if (value % 10 === 9)
+        world.aheadMs.set(skewedId, world.aheadMs.get(skewedId) === 0 ? aheadMs : 0);
     }
   });
 });
 
-function named(...skewsMs: number[]): string[] {
-  return wrongClocks(new Map(skewsMs.map((skewMs, i) => [IDS[i]!, skewMs])));
+function skewedIds(...skewsMs: number[]): string[] {
+  return findSkewedNodes(new Map(skewsMs.map((skewMs, i) => [IDS[i]!, skewMs])));
 }
 
-test("of two clocks the one that differs from the mesh is named, of many the one that differs from most", () => {
-  expect(named()).toEqual([]);
-  expect(named(0)).toEqual([]);
-  expect([named(0, HOUR_MS), named(0, -HOUR_MS)]).toEqual([["b"], ["b"]]);
-  expect(named(0, HOUR_MS, HOUR_MS + 300)).toEqual(["a"]);
-  expect(named(0, 999, -999)).toEqual([]);
+test("measures skew against the majority, or against mesh time if there is no majority", () => {
+  expect(skewedIds()).toEqual([]);
+  expect(skewedIds(0)).toEqual([]);
+  expect([skewedIds(0, HOUR_MS), skewedIds(0, -HOUR_MS)]).toEqual([["b"], ["b"]]);
+  expect(skewedIds(0, HOUR_MS, HOUR_MS + 300)).toEqual(["a"]);
+  expect(skewedIds(0, 999, -999)).toEqual([]);
 });
+
+/** Opens a node whose wall clock is `aheadMs` ahead. `Mesh` captures `Date.now` when it opens. */
+async function openSkewed(network: MemoryNetwork, id: string, aheadMs: number): Promise<Mesh> {
+  const { now } = Date;
+  Date.now = () => now() + aheadMs;
+  try {
+    const mesh = await Mesh.open({ id, transport: network.transport(id), peers: ["a"] });
+    onTestFinished(() => mesh.close());
+    return mesh;
+  } finally {
+    Date.now = now;
+  }
+}
+
+test.each(CLOCKS)(
+  "status() reports only %s, off by %i ms, until it leaves",
+  async (skewedId, aheadMs) => {
+    vi.useFakeTimers();
+    onTestFinished(() => void vi.useRealTimers());
+    const network = new MemoryNetwork();
+    const nodes: Mesh[] = [];
+    for (const id of IDS) {
+      nodes.push(await openSkewed(network, id, id === skewedId ? aheadMs : 0));
+      await vi.advanceTimersByTimeAsync(10_000);
+    }
+    for (const mesh of nodes) expect(mesh.status().skewedNodes).toEqual([skewedId]);
+
+    const [skewed] = nodes.splice(IDS.indexOf(skewedId), 1);
+    await skewed!.close();
+    await vi.advanceTimersByTimeAsync(2000);
+    for (const mesh of nodes) expect(mesh.status().skewedNodes).toEqual([]);
+  },
+);

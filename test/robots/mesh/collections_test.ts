@@ -1,7 +1,4 @@
-/**
- * Goal: every collection says the same at every node once the nodes have met, whatever was written at the same
- * time, and no write of a node takes another one's back.
- */
+/** Tests that every collection type converges under concurrent writes without losing updates. */
 import { expect, test } from "vitest";
 
 import { MeshLog, MeshMap, MeshSet } from "../../../robots/mesh/collections.ts";
@@ -11,8 +8,8 @@ import { MeshWorld, type WorldNode } from "./mesh_world.ts";
 
 function pair(): [MeshWorld, WorldNode, WorldNode] {
   const world = new MeshWorld();
-  const nodes = [world.begin("a"), world.begin("b")] as const;
-  world.pass(3000);
+  const nodes = [world.start("a"), world.start("b")] as const;
+  world.advance(3000);
   return [world, ...nodes];
 }
 
@@ -20,103 +17,105 @@ function merged(node: WorldNode, merge: MergeRule<number>): MergedMap<number> {
   return new MergedMap(node.store, "scores", merge);
 }
 
-test("a map takes JSON and bytes, and lists them by prefix", () => {
+test("a map replicates JSON and bytes and lists entries by prefix", () => {
   const [world, a, b] = pair();
-  const [mine, theirs] = [new MeshMap(a.store, ""), new MeshMap(b.store, "")];
+  const [local, remote] = [new MeshMap(a.store, ""), new MeshMap(b.store, "")];
   const values: Record<string, Value> = {
     "x/1": { deep: [1, null, "é"] },
     "x/2": Uint8Array.of(0, 255),
     y: false,
   };
-  for (const [key, value] of Object.entries(values)) mine.set(key, value);
-  world.pass(100);
-  expect(Object.fromEntries(theirs.entries())).toEqual(values);
-  expect([...theirs.entries({ prefix: "x/" })].map(([key]) => key)).toEqual(["x/1", "x/2"]);
-  expect(theirs.delete("x/1")).toBe(true);
-  expect(theirs.delete("x/1")).toBe(false);
-  world.pass(100);
-  expect(mine.has("x/1")).toBe(false);
+  for (const [key, value] of Object.entries(values)) local.set(key, value);
+  world.advance(100);
+  expect(Object.fromEntries(remote.entries())).toEqual(values);
+  expect([...remote.entries({ prefix: "x/" })].map(([key]) => key)).toEqual(["x/1", "x/2"]);
+  expect(remote.delete("x/1")).toBe(true);
+  expect(remote.delete("x/1")).toBe(false);
+  world.advance(100);
+  expect(local.has("x/1")).toBe(false);
   expect(new MeshMap(a.store, "other").has("y")).toBe(false);
 });
 
-test("a value that is too large, or no JSON, is refused and nothing is lost", () => {
+test("rejects an invalid key or value and keeps the previous value", () => {
   const [, a] = pair();
   const map = new MeshMap(a.store, "");
   map.set("x", 1);
   expect(() => map.set("x", new Uint8Array(VALUE_BYTES_MAX + 1))).toThrow("at most 102400 bytes");
-  expect(() => map.set("x", (() => 1) as never)).toThrow("JSON or bytes");
-  expect(() => map.set("x", { toJSON() {} } as never)).toThrow("JSON or bytes: got nothing");
-  expect(() => map.set("\ud800", 2)).toThrow("its key must be valid Unicode");
+  expect(() => map.set("x", (() => 1) as never)).toThrow("JSON or a Uint8Array");
+  expect(() => map.set("x", { toJSON() {} } as never)).toThrow(
+    "JSON or a Uint8Array, got undefined",
+  );
+  expect(() => map.set("\ud800", 2)).toThrow("key must be valid Unicode");
   expect(map.get("x")).toBe(1);
 });
 
-test("changes that came together are told once for each key", () => {
+test("emits one change per key for a batch of writes", () => {
   const [, a] = pair();
-  const told: unknown[] = [];
-  new MeshMap(a.store, "").onChange(({ key, value }) => told.push([key, value]));
+  const changes: unknown[] = [];
+  new MeshMap(a.store, "").onChange(({ key, value }) => changes.push([key, value]));
   for (const [key, value] of ["x1", "y2", "x3"]) a.core.state.set(`m\0${key}`, value!, 1);
-  a.core.tellChanges();
-  expect(told).toEqual([
+  a.core.emitChanges();
+  expect(changes).toEqual([
     ["x", 3],
     ["y", 2],
   ]);
 });
 
-test("what no member can have written is no value", () => {
+test("treats a malformed stored value as absent", () => {
   const [world, a, b] = pair();
   a.core.state.set("m\0x", "{", 1);
-  a.core.tellChanges();
+  a.core.emitChanges();
   const map = new MeshMap(b.store, "");
   map.set("y", 1);
-  world.pass(1000);
+  world.advance(1000);
   expect([...map.entries()]).toEqual([["y", 1]]);
 });
 
-test("values that are merged may be changed by whoever reads or merges them", () => {
+test("a merged map is unaffected when readers or the merge function mutate values", () => {
   const [world, a, b] = pair();
   type Times = Record<string, number>;
   const latest = (x: Times, y: Times): Times => {
     for (const key in y) x[key] = Math.max(x[key] ?? 0, y[key]!);
     return x;
   };
-  const [mine, theirs] = [a, b].map(({ store }) => new MergedMap<Times>(store, "seen", latest));
-  mine!.add("ann", { paris: 1 });
-  mine!.get("ann")!["rome"] = 5;
-  mine!.add("ann", { oslo: 2 });
-  world.pass(100);
-  expect(theirs!.get("ann")).toEqual({ paris: 1, oslo: 2 });
+  const [local, remote] = [a, b].map(({ store }) => new MergedMap<Times>(store, "seen", latest));
+  local!.add("ann", { paris: 1 });
+  local!.get("ann")!["rome"] = 5;
+  local!.add("ann", { oslo: 2 });
+  world.advance(100);
+  expect(remote!.get("ann")).toEqual({ paris: 1, oslo: 2 });
 });
 
-test("who has read a value wins over it, whatever its clock shows", () => {
+test("a write wins over a previously read value despite clock skew", () => {
   const world = new MeshWorld();
-  const a = new MeshMap(world.begin("a", {}, 3_600_000).store, "");
-  const b = new MeshMap(world.begin("b").store, "");
-  world.pass(2000);
+  const a = new MeshMap(world.start("a", {}, 3_600_000).store, "");
+  const b = new MeshMap(world.start("b").store, "");
+  world.advance(2000);
   a.set("x", "ahead");
-  world.pass(100);
+  world.advance(100);
   expect(b.get("x")).toBe("ahead");
   b.set("x", "later");
-  world.pass(100);
+  world.advance(100);
   expect([a.get("x"), b.get("x")]).toEqual(["later", "later"]);
 });
 
-test("a counter counts what everybody adds at the same time, and over restarts", () => {
+test("a counter sums concurrent additions across partitions and restarts", () => {
   const [world, a, b] = pair();
-  world.loses = () => true;
+  world.shouldDrop = () => true;
   new MeshCounter(a.store, "votes").add(3);
   new MeshCounter(b.store, "votes").add(-1);
-  world.loses = () => false;
-  world.pass(3000);
-  const again = world.begin("a");
-  new MeshCounter(again.store, "votes").add(10);
-  world.pass(3000);
+  world.shouldDrop = () => false;
+  world.advance(3000);
+  const restarted = world.start("a");
+  new MeshCounter(restarted.store, "votes").add(10);
+  world.advance(3000);
   expect(new MeshCounter(b.store, "votes").value).toBe(12);
-  expect(new MeshCounter(again.store, "votes").value).toBe(12);
+  expect(new MeshCounter(restarted.store, "votes").value).toBe(12);
 });
 
 test.each<[string, MergeRule<number>, [string, number][]]>([
   [
-    "the largest number",
+    "the maximum",
     "max",
     [
       ["ann", 9],
@@ -124,7 +123,7 @@ test.each<[string, MergeRule<number>, [string, number][]]>([
     ],
   ],
   [
-    "the sum of all",
+    "the sum",
     "sum",
     [
       ["ann", 19],
@@ -132,130 +131,128 @@ test.each<[string, MergeRule<number>, [string, number][]]>([
     ],
   ],
   [
-    "what a function makes of them",
+    "the result of a custom merge",
     (a, b) => a | b,
     [
       ["ann", 15],
       ["bob", 1],
     ],
   ],
-])("a merged map shows %s, whoever was cut off", (_words, merge, expected) => {
+])("a merged map converges to %s after a partition", (_label, merge, expected) => {
   const [world, a, b] = pair();
-  const [mine, theirs] = [merged(a, merge), merged(b, merge)];
-  world.loses = () => true;
-  mine.add("ann", 7);
-  mine.add("ann", 3);
-  theirs.add("ann", 9);
-  theirs.add("bob", 1);
-  world.loses = () => false;
-  world.pass(3000);
-  for (const map of [mine, theirs, merged(b, merge)]) expect([...map.entries()]).toEqual(expected);
-  expect([...mine.entries({ prefix: "b" })]).toEqual([["bob", 1]]);
+  const [local, remote] = [merged(a, merge), merged(b, merge)];
+  world.shouldDrop = () => true;
+  local.add("ann", 7);
+  local.add("ann", 3);
+  remote.add("ann", 9);
+  remote.add("bob", 1);
+  world.shouldDrop = () => false;
+  world.advance(3000);
+  for (const map of [local, remote, merged(b, merge)]) expect([...map.entries()]).toEqual(expected);
+  expect([...local.entries({ prefix: "b" })]).toEqual([["bob", 1]]);
 });
 
-test("each addition to a sum counts once, also of nodes that return without their memory", () => {
+test("a sum counts each addition once when a node restarts without its state", () => {
   const [world, a, b] = pair();
-  const theirs = merged(b, "sum");
+  const remote = merged(b, "sum");
   const seen: (number | undefined)[] = [];
-  theirs.onChange(({ value }) => seen.push(value));
+  remote.onChange(({ value }) => seen.push(value));
   merged(a, "sum").add("ann", 1);
-  world.pass(1000);
-  for (const by of [2, 3, 4]) {
-    merged(world.begin("a"), "sum").add("ann", by);
-    // Until the share of the last life is part of that of this one.
-    world.pass(60_000);
+  world.advance(1000);
+  for (const delta of [2, 3, 4]) {
+    merged(world.start("a"), "sum").add("ann", delta);
+    // Wait until the new generation has absorbed the previous one's contribution.
+    world.advance(60_000);
   }
-  expect(theirs.get("ann")).toBe(10);
+  expect(remote.get("ann")).toBe(10);
   expect(seen).toEqual([1, 3, 6, 10]);
 });
 
-test("a deleted key of a merged map begins again", () => {
+test("deleting a key from a merged map resets its value", () => {
   const [world, a, b] = pair();
-  const [mine, theirs] = [merged(a, "sum"), merged(b, "sum")];
-  mine.add("ann", 7);
-  theirs.add("ann", 9);
-  world.pass(1000);
-  expect([mine.delete("ann"), mine.delete("ann")]).toEqual([true, false]);
-  world.pass(1000);
-  expect([theirs.has("ann"), theirs.get("ann"), [...theirs.entries()]]).toEqual([
+  const [local, remote] = [merged(a, "sum"), merged(b, "sum")];
+  local.add("ann", 7);
+  remote.add("ann", 9);
+  world.advance(1000);
+  expect([local.delete("ann"), local.delete("ann")]).toEqual([true, false]);
+  world.advance(1000);
+  expect([remote.has("ann"), remote.get("ann"), [...remote.entries()]]).toEqual([
     false,
     undefined,
     [],
   ]);
-  theirs.add("ann", 2);
-  world.pass(1000);
-  expect(mine.get("ann")).toBe(2);
-  expect(() => mine.add("ann", Number.NaN)).toThrow(
-    "cannot add a value because it must be a finite number: got NaN",
-  );
+  remote.add("ann", 2);
+  world.advance(1000);
+  expect(local.get("ann")).toBe(2);
+  expect(() => local.add("ann", Number.NaN)).toThrow("value must be a finite number, got NaN");
 });
 
-test("a set has what was added last", () => {
+test("a set replicates additions and deletions", () => {
   const [world, a, b] = pair();
-  const [mine, theirs] = [new MeshSet(a.store, "tags"), new MeshSet(b.store, "tags")];
-  mine.add("x");
-  mine.add({ deep: 1 });
-  world.pass(100);
-  theirs.delete("x");
-  world.pass(100);
-  expect([...mine.values()]).toEqual([{ deep: 1 }]);
+  const [local, remote] = [new MeshSet(a.store, "tags"), new MeshSet(b.store, "tags")];
+  local.add("x");
+  local.add({ deep: 1 });
+  world.advance(100);
+  remote.delete("x");
+  world.advance(100);
+  expect([...local.values()]).toEqual([{ deep: 1 }]);
 });
 
-test("a log has one order everywhere, and goes on behind a cursor", () => {
+test("a log has the same order on every node and resumes after a cursor", () => {
   const [world, a, b] = pair();
-  const [mine, theirs] = [a, b].map(
+  const [local, remote] = [a, b].map(
     ({ core, store }) => new MeshLog<string>(store, "chat", () => core.nowMs()),
   );
-  mine!.append("one");
-  world.pass(100);
-  const cursor = theirs!.append("two");
-  theirs!.append("three");
-  world.pass(100);
-  mine!.append("four");
-  world.pass(100);
-  for (const log of [mine!, theirs!]) {
-    expect([...log.entries()].map(({ value, by }) => `${by}: ${value}`)).toEqual([
+  local!.append("one");
+  world.advance(100);
+  const cursor = remote!.append("two");
+  remote!.append("three");
+  world.advance(100);
+  local!.append("four");
+  world.advance(100);
+  for (const log of [local!, remote!]) {
+    expect([...log.entries()].map(({ value, origin }) => `${origin}: ${value}`)).toEqual([
       "a: one",
       "b: two",
       "b: three",
       "a: four",
     ]);
   }
-  expect([...mine!.entries({ after: cursor })].map(({ value }) => value)).toEqual([
+  expect([...local!.entries({ after: cursor })].map(({ value }) => value)).toEqual([
     "three",
     "four",
   ]);
 });
 
-test("an ephemeral key is there as long as its writer, and a false death loses nothing", () => {
+test("an ephemeral key disappears when its writer is declared dead and reappears if it recovers", () => {
   const world = new MeshWorld();
-  const [a, b] = [world.begin("a"), world.begin("b")];
-  world.begin("c");
-  world.pass(2000);
+  const [a, b] = [world.start("a"), world.start("b")];
+  world.start("c");
+  world.advance(2000);
   new MeshMap(a.store, "").set("here/a", true, { ephemeral: true });
   const seen: (Value | undefined)[] = [];
-  const theirs = new MeshMap(b.store, "");
-  theirs.onChange(({ value }) => seen.push(value));
-  world.pass(100);
-  world.loses = (from, to) => from === "a" || to === "a";
-  world.until(() => !theirs.has("here/a"));
-  expect(theirs.size).toBe(0);
-  world.loses = () => false;
-  world.until(() => theirs.has("here/a"), 10_000);
-  expect(theirs.size).toBe(1);
+  const remote = new MeshMap(b.store, "");
+  remote.onChange(({ value }) => seen.push(value));
+  world.advance(100);
+  world.shouldDrop = (from, to) => from === "a" || to === "a";
+  world.until(() => !remote.has("here/a"));
+  expect(remote.size).toBe(0);
+  world.shouldDrop = () => false;
+  world.until(() => remote.has("here/a"), 10_000);
+  expect(remote.size).toBe(1);
   world.kill("a");
-  world.until(() => !theirs.has("here/a"));
+  world.until(() => !remote.has("here/a"));
   expect(seen).toEqual([true, undefined, true, undefined]);
 });
 
-test("a change is told once, also when what is left of a deletion is removed", () => {
+test("does not emit a second change when a tombstone is collected", () => {
   const [world, a, b] = pair();
-  const told: unknown[] = [];
-  new MeshMap(b.store, "").onChange(({ value }) => told.push(value));
-  const mine = new MeshMap(a.store, "");
-  mine.set("x", 1);
-  world.pass(100);
-  mine.delete("x");
+  const changes: unknown[] = [];
+  new MeshMap(b.store, "").onChange(({ value }) => changes.push(value));
+  const local = new MeshMap(a.store, "");
+  local.set("x", 1);
+  world.advance(100);
+  local.delete("x");
   world.until(() => b.core.state.size === 0);
-  expect(told).toEqual([1, undefined]);
+  expect(changes).toEqual([1, undefined]);
 });

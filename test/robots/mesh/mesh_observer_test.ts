@@ -1,6 +1,4 @@
-/**
- * Goal: who watches a mesh hears what each member does, and the members do as if nobody was there.
- */
+/** Tests that an observer receives every member's events without affecting the mesh. */
 import { expect, onTestFinished, test } from "vitest";
 
 import { ByteWriter } from "../../../robots/crdt/bytes.ts";
@@ -16,10 +14,10 @@ import { OBSERVE } from "../../../robots/mesh/message.ts";
 import { eventually } from "../../support/eventually.ts";
 import { MeshWorld } from "./mesh_world.ts";
 
-const QUICK = { probeIntervalMs: 100, probeTimeoutMs: 50 };
+const FAST_PROBES = { probeIntervalMs: 100, probeTimeoutMs: 50 };
 
 async function open(id: string, options: Partial<MeshOptions> = {}): Promise<Mesh> {
-  const mesh = await Mesh.open({ id, ...QUICK, ...options });
+  const mesh = await Mesh.open({ id, ...FAST_PROBES, ...options });
   onTestFinished(() => mesh.close());
   return mesh;
 }
@@ -27,8 +25,8 @@ async function open(id: string, options: Partial<MeshOptions> = {}): Promise<Mes
 interface Watcher {
   readonly observer: MeshObserver;
   readonly events: HearsayEvent[];
-  /** Whether `robot` has reported this kind, of this key or peer. */
-  readonly saw: (robot: string, kind: string, what?: string) => boolean;
+  /** Returns whether `robot` reported an event of `kind`, optionally about a given key or peer. */
+  readonly saw: (robot: string, kind: string, subject?: string) => boolean;
 }
 
 async function watch(mesh: Mesh, options: Partial<MeshObserverOptions> = {}): Promise<Watcher> {
@@ -37,37 +35,39 @@ async function watch(mesh: Mesh, options: Partial<MeshObserverOptions> = {}): Pr
   const event = (each: HearsayEvent): void => void events.push(each);
   const observer = await MeshObserver.open({ peers, event, ...options });
   onTestFinished(() => observer.close());
-  const saw = (robot: string, kind: string, what?: string): boolean =>
+  const saw = (robot: string, kind: string, subject?: string): boolean =>
     events.some((each) => {
-      const about = [...(each.keys ?? []), ...(each.peers ?? [])];
+      const subjects = [...(each.keys ?? []), ...(each.peers ?? [])];
       return (
-        each.robot === robot && each.kind === kind && (what === undefined || about.includes(what))
+        each.robot === robot &&
+        each.kind === kind &&
+        (subject === undefined || subjects.includes(subject))
       );
     });
   return { observer, events, saw };
 }
 
-test("it hears of writes, messages, joins and deaths from every member", async () => {
-  const keys = ["a text that nobody can guess"];
+test("an observer receives writes, messages, joins and failures from every member", async () => {
+  const keys = ["a strong test passphrase"];
   const a = await open("a", { keys });
   const b = await open("b", { keys, peers: [a.status().address] });
   await eventually(() => a.status().alive === 1);
   const { observer, events, saw } = await watch(a, { keys });
   await eventually(() => saw("a", "started") && saw("b", "started"));
-  a.set("greeting", "hello");
+  a.set("message", "hello");
   b.counter("votes").add();
-  await eventually(() => saw("a", "wrote", "greeting") && saw("b", "merged", "greeting"));
+  await eventually(() => saw("a", "wrote", "message") && saw("b", "merged", "message"));
   await eventually(() => saw("a", "merged", "votes"));
   const sent = new Set(
     events.flatMap(({ kind, messageIds }) => (kind === "sent" ? messageIds! : [])),
   );
   const received = events.filter(({ kind }) => kind === "received");
   expect(received.some(({ messageIds }) => messageIds!.some((id) => sent.has(id)))).toBe(true);
-  const latest = ["a", "b"].map((id) => events.findLast((each) => each.robot === id && each.state));
-  await eventually(() => latest[0]!.known === latest[1]!.known);
+  const latest = (id: string) => events.findLast((each) => each.robot === id && each.state);
+  await eventually(() => latest("a")!.known === latest("b")!.known);
   const c = await open("c", { keys, peers: [b.status().address] });
   await eventually(() => saw("a", "joined", "c") && saw("c", "started"));
-  c.cutOff(["a", "b"]);
+  c.partition(["a", "b"]);
   await c.close();
   await eventually(() => saw("a", "failed", "c") && saw("b", "failed", "c"));
   expect(observer.members.map(({ id, status }) => `${id} ${status}`).sort()).toEqual([
@@ -77,7 +77,7 @@ test("it hears of writes, messages, joins and deaths from every member", async (
   ]);
 });
 
-test("nobody counts on it", async () => {
+test("an observer is not a member and does not satisfy flush()", async () => {
   const a = await open("a");
   const { observer, saw } = await watch(a);
   await eventually(() => saw("a", "started"));
@@ -91,18 +91,18 @@ test("nobody counts on it", async () => {
   await flushed;
 });
 
-test("deletions are removed as if it was not there", () => {
+test("an observer does not delay tombstone collection", () => {
   const world = new MeshWorld();
-  const [a, b] = [world.begin("a"), world.begin("b")];
-  world.pass(2000);
+  const [a, b] = [world.start("a"), world.start("b")];
+  world.advance(2000);
   for (const { core } of [a, b]) {
     core.receive(new ByteWriter().fixed(OBSERVE, 1).text("page").finish());
     expect(core.observers.ids).toEqual(["page"]);
   }
   a.store.set("m\0x", 1);
-  world.pass(100);
+  world.advance(100);
   b.store.delete("m\0x");
   world.until(() => [a, b].every(({ core }) => core.state.size === 0));
-  world.pass(OBSERVER_LEASE_MS);
-  expect(a.core.observers.ids, "it has not asked again").toEqual([]);
+  world.advance(OBSERVER_LEASE_MS);
+  expect(a.core.observers.ids, "the lease should have expired").toEqual([]);
 });

@@ -1,5 +1,5 @@
 /**
- * Nodes of a mesh in virtual time that a test can talk to while time stands still.
+ * A simulated network of mesh nodes whose virtual clock is advanced by the test.
  *
  * @module
  */
@@ -10,7 +10,7 @@ import {
   type MeshCoreOptions,
   type MeshEnvironment,
 } from "../../../robots/mesh/mesh_core.ts";
-import { newGeneration } from "../../../robots/engine/life_number.ts";
+import { newGeneration } from "../../../robots/engine/generation.ts";
 import { MeshStore } from "../../../robots/mesh/mesh_store.ts";
 
 const EPOCH_MS = Date.UTC(2026, 0);
@@ -18,39 +18,39 @@ const EPOCH_MS = Date.UTC(2026, 0);
 export interface WorldNode {
   readonly core: MeshCore;
   readonly store: MeshStore;
-  /** What it was told of the others: `r2 joined`, `agreed`. */
+  /** Events emitted by the node, such as `r2 joined` or `synced`. */
   readonly events: string[];
 }
 
 export class MeshWorld {
   nowMs = 0;
-  /** How long a message takes. */
+  /** One-way message latency. */
   latencyMs = 1;
   /** Bytes that each node has sent. */
   readonly sent = new Map<string, number>();
-  /** Messages that were lost. */
-  readonly lost: { readonly to: string; readonly bytes: Uint8Array }[] = [];
-  /** Whether a message gets lost. */
-  loses: (from: string, to: string, bytes: Uint8Array) => boolean = () => false;
-  /** How far the wall clock of each node is ahead, milliseconds. */
+  /** Dropped messages, kept so that tests can replay them. */
+  readonly dropped: { readonly to: string; readonly bytes: Uint8Array }[] = [];
+  /** Decides whether to drop a message. */
+  shouldDrop: (from: string, to: string, bytes: Uint8Array) => boolean = () => false;
+  /** Wall clock offset of each node, in milliseconds. */
   readonly aheadMs = new Map<string, number>();
   readonly random: () => number;
   readonly #nodes = new Map<string, WorldNode>();
-  readonly #due = new TimerQueue();
+  readonly #timers = new TimerQueue();
 
   constructor(seed = "1") {
     this.random = seededRandom(seed);
   }
 
-  /** Begins a life of a node, which ends an earlier one as kill -9 does. */
-  begin(id: string, options: Partial<MeshCoreOptions> = {}, clockAheadMs = 0): WorldNode {
+  /** Starts a new generation of a node, killing the previous one if it is running. */
+  start(id: string, options: Partial<MeshCoreOptions> = {}, clockAheadMs = 0): WorldNode {
     this.kill(id);
     this.aheadMs.set(id, clockAheadMs);
     const wallMs = (): number => EPOCH_MS + this.nowMs + this.aheadMs.get(id)!;
     const events: string[] = [];
-    const liveAs = (generation: number, outlived?: MeshCore): MeshCore =>
+    const createCore = (generation: number, previous?: MeshCore): MeshCore =>
       new MeshCore(
-        { id, generation, peers: [...this.#nodes.keys()], ...options, outlived },
+        { id, generation, peers: [...this.#nodes.keys()], ...options, previous },
         environment,
       );
     const environment: MeshEnvironment = {
@@ -63,18 +63,18 @@ export class MeshWorld {
         events.push(`${member.id} ${kind}`);
         store?.memberChanged(member.id);
       },
-      durable: (done) => done(),
-      agreed: () => void (events.includes("agreed") || events.push("agreed")),
+      persist: (done) => done(),
+      synced: () => void (events.includes("synced") || events.push("synced")),
       keysChanged: (keys) => store?.keysChanged(keys),
-      inherited: (isKnown) => store?.inherit(isKnown),
-      outlived: (generation) => {
-        events.push(`outlived by ${generation}`);
+      inherited: (isReplicated) => store?.inherit(isReplicated),
+      superseded: (generation) => {
+        events.push(`superseded by ${generation}`);
         core.stop();
-        core = liveAs(newGeneration(wallMs(), this.random, generation), core);
+        core = createCore(newGeneration(wallMs(), this.random, generation), core);
         store?.attach(core);
       },
     };
-    let core = liveAs(newGeneration(wallMs(), this.random));
+    let core = createCore(newGeneration(wallMs(), this.random));
     let store: MeshStore | undefined;
     store = new MeshStore(core);
     const node = {
@@ -93,33 +93,33 @@ export class MeshWorld {
     this.#nodes.delete(id);
   }
 
-  pass(ms: number): void {
+  advance(ms: number): void {
     const endMs = this.nowMs + ms;
-    while (this.#due.nextNs <= endMs) {
-      this.nowMs = this.#due.nextNs;
-      this.#due.take(endMs)!();
+    while (this.#timers.nextNs <= endMs) {
+      this.nowMs = this.#timers.nextNs;
+      this.#timers.take(endMs)!();
     }
     this.nowMs = endMs;
   }
 
-  /** Passes time until something holds; returns how long that took, and fails after `maxMs`. */
-  until(holds: () => boolean, maxMs = 60_000): number {
-    const beganMs = this.nowMs;
-    while (!holds()) {
-      if (this.nowMs - beganMs > maxMs) throw new Error(`it does not hold after ${maxMs} ms`);
-      this.pass(10);
+  /** Advances time until `condition` is true and returns the elapsed time. Throws after `maxMs`. */
+  until(condition: () => boolean, maxMs = 60_000): number {
+    const startMs = this.nowMs;
+    while (!condition()) {
+      if (this.nowMs - startMs > maxMs) throw new Error(`condition not met within ${maxMs} ms`);
+      this.advance(10);
     }
-    return this.nowMs - beganMs;
+    return this.nowMs - startMs;
   }
 
   after(delayMs: number, action: () => void): () => void {
-    return this.#due.add(this.nowMs + delayMs, action);
+    return this.#timers.add(this.nowMs + delayMs, action);
   }
 
   #send(from: string, to: string, bytes: Uint8Array): void {
     this.sent.set(from, (this.sent.get(from) ?? 0) + bytes.length);
-    if (this.loses(from, to, bytes)) {
-      this.lost.push({ to, bytes });
+    if (this.shouldDrop(from, to, bytes)) {
+      this.dropped.push({ to, bytes });
       return;
     }
     this.after(this.latencyMs, () => this.#nodes.get(to)?.core.receive(bytes));

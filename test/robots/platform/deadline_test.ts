@@ -1,5 +1,5 @@
 /**
- * Deadlines: a promise that settles in time keeps its outcome, and no other is waited for.
+ * Tests `withDeadline` and `sleep`.
  *
  * @module
  */
@@ -11,35 +11,35 @@ afterEach(() => void vi.useRealTimers());
 
 const NEVER = new Promise<never>(() => {});
 
-test("gives back what arrives in time", async () => {
+test("passes through a result or error that arrives before the deadline", async () => {
   await expect(withDeadline(Promise.resolve(7), 10, "work")).resolves.toBe(7);
   const failure = new Error("no");
   await expect(withDeadline(Promise.reject(failure), 10, "work")).rejects.toBe(failure);
 });
 
-test("leaves no timer behind once the work has settled, well or badly", async () => {
+test("clears its timer when the work resolves or rejects", async () => {
   await withDeadline(Promise.resolve(), 10_000, "work");
   await withDeadline(Promise.reject(new Error("no")), 10_000, "work").catch(() => {});
   await Promise.resolve();
   expect(vi.getTimerCount()).toBe(0);
 });
 
-test("rejects at the limit, not before, and says what took how long", async () => {
+test("rejects exactly at the deadline and names the operation and limit", async () => {
   const settled = vi.fn<(error: unknown) => void>();
-  withDeadline(NEVER, 250, "closing the door").catch(settled);
+  withDeadline(NEVER, 250, "closing the socket").catch(settled);
   await vi.advanceTimersByTimeAsync(249);
   expect(settled).not.toHaveBeenCalled();
   await vi.advanceTimersByTimeAsync(1);
   expect(settled).toHaveBeenCalledExactlyOnceWith(
     expect.objectContaining({
       name: "DeadlineExceeded",
-      message: "closing the door took longer than 250 ms",
+      message: "closing the socket took longer than 250 ms",
     }),
   );
   expect(settled.mock.calls[0]![0]).toBeInstanceOf(DeadlineExceeded);
 });
 
-test("what fails after the limit bothers nobody", async () => {
+test("a failure after the deadline causes no unhandled rejection", async () => {
   const unhandled = vi.fn<() => void>();
   process.on("unhandledRejection", unhandled);
   const late = Promise.withResolvers<void>();
@@ -55,7 +55,7 @@ test("what fails after the limit bothers nobody", async () => {
   expect(unhandled).not.toHaveBeenCalled();
 });
 
-test("what arrives after the limit changes nothing", async () => {
+test("ignores a result that arrives after the deadline", async () => {
   const late = Promise.withResolvers<number>();
   const limited = withDeadline(late.promise, 10, "work").catch((error: unknown) => error);
   await vi.advanceTimersByTimeAsync(10);

@@ -1,6 +1,4 @@
-/**
- * Goal: a command that is suggested can be pasted, however hearsay was called.
- */
+/** Tests that suggested commands match the way hearsay was invoked. */
 import { expect, test } from "vitest";
 import { ownCommand } from "../../../robots/platform/own_command.ts";
 
@@ -10,6 +8,6 @@ test.for([
   ["start", "npm run hearsay --"],
   ["test", "hearsay"],
   [undefined, "hearsay"],
-] as const)("called by the script %s it is %s", ([script, expected]) => {
+] as const)("maps the npm lifecycle event %s to the command %s", ([script, expected]) => {
   expect(ownCommand({ npm_lifecycle_event: script })).toBe(expected);
 });

@@ -1,15 +1,15 @@
 /**
- * A process that counts in a journal until it is killed: each record is the next number, and a snapshot is the
- * last one. It says which numbers are on the disk.
+ * A child process that appends consecutive numbers to a journal until it is killed. Snapshots
+ * contain only the latest number. It prints the latest number after each flush.
  *
  * @module
  */
 import { FILE_JOURNALS } from "./journals.ts";
 
-/** Records that go together. */
-const COMPANY = 3;
+/** Number of records per flush. */
+const BATCH_SIZE = 3;
 
-/** Flushes between two snapshots. */
+/** Number of flushes between snapshots. */
 const SNAPSHOT_EVERY = 7;
 
 const [kind = "", directory = ""] = process.argv.slice(2);
@@ -18,7 +18,7 @@ let last = 0;
 for (const record of journal.records) last = Number(Buffer.from(record).toString());
 
 for (let flushes = 1; ; flushes++) {
-  for (let i = 0; i < COMPANY; i++) journal.append(Buffer.from(String((last += 1))));
+  for (let i = 0; i < BATCH_SIZE; i++) journal.append(Buffer.from(String((last += 1))));
   if (flushes % SNAPSHOT_EVERY === 0) void journal.snapshot([Buffer.from(String(last))]);
   await journal.flush();
   process.stdout.write(`${last}\n`);

@@ -1,5 +1,5 @@
 /**
- * The journals that there are, each opened by its folder.
+ * Factories that open each journal implementation in a given directory.
  *
  * @module
  */
@@ -10,7 +10,7 @@ import { type Journal, openJournal } from "../../../robots/storage/journal.ts";
 
 type Open = (directory: string) => Promise<Journal>;
 
-/** They keep their records in the file `journal` of the folder. */
+/** Implementations that store their records in a file named `journal`. */
 export const FILE_JOURNALS: Readonly<Record<string, Open>> = {
   file: openJournal,
   disk: async (directory) => {

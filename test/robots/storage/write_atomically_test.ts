@@ -1,5 +1,5 @@
 /**
- * A file is whole or not there.
+ * Tests atomic file writes.
  *
  * @module
  */
@@ -9,7 +9,7 @@ import { expect, test } from "vitest";
 import { writeAtomically } from "../../../robots/storage/write_atomically.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 
-test("writes every byte, makes missing folders and leaves nothing else", async () => {
+test("writes the exact bytes, creates missing directories and leaves no temporary file", async () => {
   const directory = join(tempDirectory(), "a", "b");
   const bytes = Uint8Array.from({ length: 256 }, (_, i) => i);
   await writeAtomically(join(directory, "secret.txt"), bytes, "r1");
@@ -17,13 +17,13 @@ test("writes every byte, makes missing folders and leaves nothing else", async (
   expect(await readdir(directory)).toEqual(["secret.txt"]);
 });
 
-test("whoever looks finds one whole file, never a part of one", async () => {
+test("a concurrent reader never sees a partial file", async () => {
   const path = join(tempDirectory(), "secret.txt");
   const versions = ["a", "b"].map((letter) => Buffer.alloc(4 * 1024 * 1024, letter));
   await writeAtomically(path, versions[0]!, "r1");
   const written = new AbortController();
   const seen = new Set<string>();
-  const looking = (async () => {
+  const reading = (async () => {
     while (!written.signal.aborted) {
       const found = await readFile(path);
       seen.add(`${versions.findIndex((bytes) => bytes.equals(found))}`);
@@ -31,11 +31,11 @@ test("whoever looks finds one whole file, never a part of one", async () => {
   })();
   for (let i = 1; i <= 10; i++) await writeAtomically(path, versions[i % 2]!, "r1");
   written.abort();
-  await looking;
+  await reading;
   expect([...seen].sort()).toEqual(["0", "1"]);
 });
 
-test("leaves a file alone that has the same bytes already", async () => {
+test("does not rewrite a file that already has the same content", async () => {
   const path = join(tempDirectory(), "secret.txt");
   await writeFile(path, "secret");
   const longAgo = new Date(2001, 1, 1);
@@ -45,58 +45,58 @@ test("leaves a file alone that has the same bytes already", async () => {
   expect(await stat(path)).toMatchObject({ ino, mtime: longAgo });
 });
 
-test("replaces a file that has other bytes", async () => {
+test("replaces a file that has different content", async () => {
   const path = join(tempDirectory(), "secret.txt");
   await writeFile(path, "secret and more");
   await writeAtomically(path, Buffer.from("secret"), "r1");
   expect(await readFile(path, "utf8")).toBe("secret");
 });
 
-test("a writer that dies halfway leaves half a temporary file, and the next one a whole one", async () => {
+test("an interrupted write leaves only a temporary file, and a retry completes it", async () => {
   const directory = tempDirectory();
   const path = join(directory, "secret.txt");
-  const death = new Error("death");
-  const dying = writeAtomically(path, Buffer.from("secret!"), "r1", undefined, async () => {
+  const crash = new Error("crash");
+  const interrupted = writeAtomically(path, Buffer.from("secret!"), "r1", undefined, async () => {
     const [half, ...others] = await readdir(directory);
     expect(others).toEqual([]);
     expect(await readFile(join(directory, half!), "utf8")).toBe("sec");
-    throw death;
+    throw crash;
   });
-  await expect(dying).rejects.toBe(death);
+  await expect(interrupted).rejects.toBe(crash);
   expect(await readdir(directory)).toEqual([
     expect.stringMatching(/^\.secret\.txt\.r1\.\d+\.tmp$/),
   ]);
-  let asked = 0;
-  const halfway = async (): Promise<void> => void (asked += 1);
+  let calls = 0;
+  const halfway = async (): Promise<void> => void (calls += 1);
   expect(await writeAtomically(path, Buffer.from("secret!"), "r1", undefined, halfway)).toBe(true);
-  expect(asked).toBe(1);
+  expect(calls).toBe(1);
   expect(await readdir(directory)).toEqual(["secret.txt"]);
   expect(await readFile(path, "utf8")).toBe("secret!");
 });
 
-test("removes what its own earlier life left half-written, and no foreign file", async () => {
+test("removes only the stale temporary files of the same writer and path", async () => {
   const directory = tempDirectory();
-  const foreign = [
+  const unrelated = [
     ".secret.txt.r2.17.tmp",
     ".other.txt.r1.17.tmp",
     "secret.txt.tmp",
     ".secret.txt",
   ];
-  for (const name of [...foreign, ".secret.txt.r1.17.tmp"]) {
+  for (const name of [...unrelated, ".secret.txt.r1.17.tmp"]) {
     await writeFile(join(directory, name), "half");
   }
   await writeAtomically(join(directory, "secret.txt"), Buffer.from("secret"), "r1");
-  expect((await readdir(directory)).sort()).toEqual([...foreign, "secret.txt"].sort());
+  expect((await readdir(directory)).sort()).toEqual([...unrelated, "secret.txt"].sort());
 });
 
-test("leaves alone what a writer with a longer name is writing", async () => {
+test("keeps the temporary file of a writer whose name has the same prefix", async () => {
   const directory = tempDirectory();
   await writeFile(join(directory, ".secret.txt.r1.b.17.tmp"), "half");
   await writeAtomically(join(directory, "secret.txt"), Buffer.from("secret"), "r1");
   expect(await readdir(directory)).toContain(".secret.txt.r1.b.17.tmp");
 });
 
-test("fails with the file system's own error where it cannot write", async () => {
+test("rejects with the file system error if the path is not writable", async () => {
   const directory = tempDirectory();
   await writeFile(join(directory, "file"), "");
   await mkdir(join(directory, "secret.txt"));

@@ -1,5 +1,5 @@
 /**
- * What is special about the in-memory network; the rest is in test/conformance.
+ * Tests behavior specific to `MemoryNetwork`. Shared transport tests are in test/conformance.
  *
  * @module
  */
@@ -16,7 +16,7 @@ let network: MemoryNetwork;
 let a: Transport;
 let lost: number;
 
-/** Runs what is scheduled now, and nothing that is scheduled meanwhile. */
+/** Runs the currently scheduled deliveries, but not any that they schedule. */
 function turn(): void {
   for (const deliver of turns.splice(0)) deliver();
 }
@@ -38,47 +38,47 @@ beforeEach(() => {
   a = open(A);
 });
 
-test("delivers in a later turn, never inside send, and all that waits in one", () => {
-  const got: number[] = [];
-  open(B, (bytes) => got.push(bytes[0]!));
+test("delivers all queued messages in one later turn, never inside send()", () => {
+  const received: number[] = [];
+  open(B, (bytes) => received.push(bytes[0]!));
   void a.send(B, Uint8Array.of(1));
   void a.send(B, Uint8Array.of(2));
-  expect(got).toEqual([]);
+  expect(received).toEqual([]);
   expect(turns).toHaveLength(1);
   turn();
-  expect(got).toEqual([1, 2]);
+  expect(received).toEqual([1, 2]);
 });
 
-test("two robots that answer each other at once leave every other turn to others", () => {
-  let answers = 0;
+test("yields between deliveries when two robots keep replying to each other", () => {
+  let replies = 0;
   const b = open(B, () => void b.send(A, Uint8Array.of(1)));
   void a.close();
-  const again = open(A, () => {
-    answers += 1;
-    void again.send(B, Uint8Array.of(1));
+  const reopened = open(A, () => {
+    replies += 1;
+    void reopened.send(B, Uint8Array.of(1));
   });
-  void again.send(B, Uint8Array.of(1));
+  void reopened.send(B, Uint8Array.of(1));
   for (let i = 0; i < 10; i++) {
     expect(turns).toHaveLength(1);
     turn();
   }
-  expect(answers).toBe(5);
+  expect(replies).toBe(5);
 });
 
-test("a robot that sends to itself gets it in the next turn", () => {
-  let got = 0;
+test("delivers a message to self in the next turn", () => {
+  let received = 0;
   const b = open(B, () => {
-    got += 1;
+    received += 1;
     void b.send(B, Uint8Array.of(1));
   });
   void b.send(B, Uint8Array.of(1));
   turn();
-  expect(got).toBe(1);
+  expect(received).toBe(1);
   turn();
-  expect(got).toBe(2);
+  expect(received).toBe(2);
 });
 
-test("an inbox holds its maximum, of which the sender of the next one hears", () => {
+test("drops messages to a full inbox and notifies the sender", () => {
   open(B);
   for (let i = 0; i < 5; i++) void a.send(B, Uint8Array.of(i));
   expect(network.backlog(B)).toBe(3);
@@ -87,24 +87,24 @@ test("an inbox holds its maximum, of which the sender of the next one hears", ()
   expect(network.backlog(B)).toBe(0);
 });
 
-test("a message to a name that never was is lost silently", async () => {
+test("silently drops a message to an unknown robot", async () => {
   await a.send(B, Uint8Array.of(1));
   expect(lost).toBe(0);
   open(B, () => expect.unreachable());
   turn();
 });
 
-test("a view of Node's shared pool is copied too", () => {
-  const got: Uint8Array[] = [];
-  open(B, (bytes) => got.push(bytes));
+test("copies a pooled Buffer on send", () => {
+  const received: Uint8Array[] = [];
+  open(B, (bytes) => received.push(bytes));
   const bytes = Buffer.from([1, 2]);
   void a.send(B, bytes);
   bytes.fill(0);
   turn();
-  expect([...got[0]!]).toEqual([1, 2]);
+  expect([...received[0]!]).toEqual([1, 2]);
 });
 
-test("a robot that closes while it reads leaves the rest to its next life", () => {
+test("keeps the remaining messages for the next transport if closed during delivery", () => {
   const first: number[] = [];
   const b = open(B, (bytes) => {
     first.push(bytes[0]!);
@@ -120,35 +120,35 @@ test("a robot that closes while it reads leaves the rest to its next life", () =
   expect(second).toEqual([2, 3]);
 });
 
-test("the close of an earlier life does not deafen the one that took over", () => {
+test("closing a replaced transport does not affect its successor", () => {
   const first = open(B, () => expect.unreachable());
-  let got = 0;
-  open(B, () => (got += 1));
+  let received = 0;
+  open(B, () => (received += 1));
   void first.close();
   void a.send(B, Uint8Array.of(1));
   turn();
-  expect(got).toBe(1);
+  expect(received).toBe(1);
 });
 
-test("a forgotten message leaves the queue", async () => {
-  const got: number[] = [];
+test("discard() removes a queued message", async () => {
+  const received: number[] = [];
   const b = open(B, (bytes) => {
-    got.push(bytes[0]!);
-    void b.forget("2");
+    received.push(bytes[0]!);
+    void b.discard("2");
   });
   for (let i = 1; i <= 3; i++) void a.send(B, Uint8Array.of(i));
   turn();
-  expect(got).toEqual([1, 3]);
+  expect(received).toEqual([1, 3]);
 });
 
-test("a reader that throws loses only the message it threw on", () => {
-  const got: number[] = [];
+test("continues with the next message after a handler throws", () => {
+  const received: number[] = [];
   open(B, (bytes) => {
-    got.push(bytes[0]!);
+    received.push(bytes[0]!);
     if (bytes[0] === 1) throw new Error("reader");
   });
   for (let i = 1; i <= 3; i++) void a.send(B, Uint8Array.of(i));
   expect(turn).toThrow("reader");
   turn();
-  expect(got).toEqual([1, 2, 3]);
+  expect(received).toEqual([1, 2, 3]);
 });

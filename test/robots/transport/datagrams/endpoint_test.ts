@@ -1,6 +1,6 @@
 /**
- * Messages over datagrams in virtual time: under every fault each arrives once and as it was sent, as soon
- * as the faults end.
+ * Tests the datagram protocol in virtual time. Once faults end, every message must be delivered
+ * exactly once and unchanged.
  */
 import { describe, expect, test } from "vitest";
 import { SwarmRandom } from "../../../../coordinator/simulator/world/swarm_random.ts";
@@ -9,30 +9,30 @@ import type { RobotId } from "../../../../robots/engine/ids.ts";
 import { KeyedRandom, randomBelow, seededRandom } from "../../../../robots/engine/random.ts";
 import { familyOf, type FaultPlan, RULE_KINDS } from "../../../../robots/faults/plan.ts";
 import { seeds } from "../../../support/runs.ts";
-import { type Inhabitant, type JoinOptions, UdpWorld } from "../../../support/udp_world.ts";
+import { type UdpNode, type JoinOptions, UdpWorld } from "../../../support/udp_world.ts";
 
 const NAMES = ["r1", "r2", "r3"];
 
-/** As long as faults last, messages are sent. */
+/** Approximate duration of the fault phase, during which messages are sent. */
 const FAULTS_MS = 3000;
 
-/** By then all is repeated, also what was tried for the last time just before the faults ended. */
+/** Enough time after healing for all retransmissions, even at maximum backoff. */
 const HEALED_MS = 30_000;
 
 const LINK_KINDS = RULE_KINDS.filter((kind) => /message|partition/.test(familyOf(kind) ?? ""));
 
-/** One to four rules about messages, of all kinds there are. */
+/** Generates a plan with one to four random message or partition faults. */
 function drawPlan(seed: string): FaultPlan {
   const random = seededRandom(`${seed}:plan`);
   const draws = new KeyedRandom(seed);
   const rules = Array.from({ length: 1 + randomBelow(random, 4) }, (_, i) => {
-    const dice = new SwarmRandom(draws, NAMES.length, 100, i);
-    return drawRule(LINK_KINDS[randomBelow(random, LINK_KINDS.length)]!, dice);
+    const ruleRandom = new SwarmRandom(draws, NAMES.length, 100, i);
+    return drawRule(LINK_KINDS[randomBelow(random, LINK_KINDS.length)]!, ruleRandom);
   });
   return { rules, seed };
 }
 
-/** Different bytes for each number, some of which can be compressed. */
+/** Generates a distinct payload for each number. Every third payload is compressible. */
 function payload(number: number, length: number): Uint8Array {
   const random = seededRandom(String(number));
   const variety = number % 3 === 0 ? 4 : 256;
@@ -51,23 +51,23 @@ function textOf(bytes: Uint8Array): string {
   return Buffer.from(bytes).toString();
 }
 
-/** Two robots that know where the other one is. */
-function pair(world: UdpWorld, options: JoinOptions = {}): [Inhabitant, Inhabitant] {
+/** Creates two nodes that know each other's address. */
+function pair(world: UdpWorld, options: JoinOptions = {}): [UdpNode, UdpNode] {
   const a = world.join("a", options);
   const b = world.join("b", options);
-  a.endpoint.learn(b.id, "b");
-  b.endpoint.learn(a.id, "a");
+  a.endpoint.setAddress(b.id, "b");
+  b.endpoint.setAddress(a.id, "a");
   return [a, b];
 }
 
-describe("under faults of all kinds", () => {
+describe("Endpoint under random faults", () => {
   test.each(seeds(60, 5000))("each message arrives once and unchanged, seed %s", (seed) => {
     const world = new UdpWorld(seed, drawPlan(seed));
     const keys = Number(seed) % 4 === 0 ? [KEY] : [];
     const nodes = NAMES.map((name) => world.join(name, { keys }));
-    for (const { endpoint } of nodes) for (const { id } of nodes) endpoint.learn(id, id);
+    for (const { endpoint } of nodes) for (const { id } of nodes) endpoint.setAddress(id, id);
     const random = seededRandom(seed);
-    const sent = new Map<Inhabitant, string[]>(nodes.map((node) => [node, []]));
+    const sent = new Map<UdpNode, string[]>(nodes.map((node) => [node, []]));
     for (let number = 0; number < 60; number++) {
       world.timers.advance(random() * (FAULTS_MS / 30));
       const from = nodes[randomBelow(random, nodes.length)]!;
@@ -79,17 +79,17 @@ describe("under faults of all kinds", () => {
     world.heal();
     world.timers.advance(HEALED_MS);
     for (const node of nodes) {
-      expect(node.lost, "given up").toBe(0);
+      expect(node.lost, "messages reported lost").toBe(0);
       expect(node.received.map(({ bytes }) => hexOf(bytes)).sort()).toEqual(sent.get(node)!.sort());
     }
   });
 });
 
-describe("with a third of all datagrams lost", () => {
+describe("Endpoint under 30% packet loss", () => {
   const MESSAGES = 1000;
 
-  /** How long each message took that arrived, shortest first. */
-  function timesMs(once: boolean): number[] {
+  /** Returns the latencies of the delivered messages in ascending order. */
+  function latenciesMs(unreliable: boolean): number[] {
     const world = new UdpWorld("7", { rules: [{ kind: "loss", rate: 0.3 }] });
     const [a, b] = pair(world);
     void a.endpoint.send(b.id, payload(0, 10));
@@ -97,7 +97,7 @@ describe("with a third of all datagrams lost", () => {
     const times: number[] = [];
     for (let number = 0; number < MESSAGES; number++) {
       const before = b.received.length;
-      void a.endpoint.send(b.id, payload(number, 10), once);
+      void a.endpoint.send(b.id, payload(number, 10), unreliable);
       let waitedMs = 0;
       for (; waitedMs < 2000 && b.received.length === before; waitedMs++) world.timers.advance(1);
       if (b.received.length > before) times.push(waitedMs);
@@ -105,21 +105,21 @@ describe("with a third of all datagrams lost", () => {
     return times.sort((x, y) => x - y);
   }
 
-  test("99 of 100 messages arrive within half a second, and all of them do", () => {
-    const times = timesMs(false);
+  test("delivers every message, 99% of them within 500 ms", () => {
+    const times = latenciesMs(false);
     expect(times).toHaveLength(MESSAGES);
     expect(times[0.99 * MESSAGES]).toBeLessThanOrEqual(500);
   });
 
-  test("a third of what is sent once never arrives: it is the repetition that helps", () => {
-    const times = timesMs(true);
+  test("loses about 30% of unreliable messages", () => {
+    const times = latenciesMs(true);
     expect(times.length).toBeGreaterThan(0.6 * MESSAGES);
     expect(times.length).toBeLessThan(0.8 * MESSAGES);
   });
 });
 
-describe("a link", () => {
-  test("is silent when it is idle", () => {
+describe("Link", () => {
+  test("sends nothing while idle", () => {
     const world = new UdpWorld("7");
     const [a, b] = pair(world);
     for (let i = 0; i < 10; i++) void a.endpoint.send(b.id, payload(i, 10));
@@ -131,7 +131,7 @@ describe("a link", () => {
     expect(world.timers.pending).toBe(0);
   });
 
-  test("takes small messages together", () => {
+  test("packs small messages into shared datagrams", () => {
     const world = new UdpWorld("7");
     const [a, b] = pair(world);
     void a.endpoint.send(b.id, payload(0, 10));
@@ -140,14 +140,14 @@ describe("a link", () => {
     for (let i = 0; i < 100; i++) void a.endpoint.send(b.id, payload(i, 50));
     world.timers.advance(1000);
     expect(b.received).toHaveLength(101);
-    // Five of messages and one acknowledgment.
+    // Five data datagrams and one acknowledgment.
     expect(world.datagrams - before).toBe(6);
   });
 
-  test("to a peer that never answers costs little, and what was sent is reported lost", () => {
+  test("sends few datagrams to a peer that never responds and reports the messages as lost", () => {
     const world = new UdpWorld("7");
     const a = world.join("a");
-    a.endpoint.learn("b" as RobotId, "b");
+    a.endpoint.setAddress("b" as RobotId, "b");
     for (let i = 0; i < 1000; i++) void a.endpoint.send("b" as RobotId, payload(i, 1000));
     world.timers.advance(60_000);
     expect(a.lost).toBe(1000);
@@ -155,7 +155,7 @@ describe("a link", () => {
     expect(world.timers.pending).toBe(0);
   });
 
-  test("to a peer that went silent gives up in the end, and works again when it is back", () => {
+  test("gives up on an unresponsive peer and recovers when it returns", () => {
     const world = new UdpWorld("7");
     const [a, b] = pair(world);
     void a.endpoint.send(b.id, payload(0, 10));
@@ -166,7 +166,7 @@ describe("a link", () => {
     expect(a.lost).toBe(1000);
     expect(world.timers.pending).toBe(0);
     world.heal();
-    // More than b would take if it waited for what was given up.
+    // Send enough to overflow b's window if it were still waiting for the abandoned segments.
     for (let i = 0; i < 1000; i++) void a.endpoint.send(b.id, payload(i, 1000));
     world.timers.advance(1000);
     expect(b.received).toHaveLength(1001);
@@ -176,24 +176,26 @@ describe("a link", () => {
 describe.each([
   ["with a key", [KEY]],
   ["without a key", []],
-])("lives, %s", (_words, keys) => {
-  test("a peer that was restarted is found at once and gets nothing that its last life was sent", () => {
+])("restarts %s", (_label, keys) => {
+  test("reconnects to a restarted peer without delivering messages sent to its previous generation", () => {
     const world = new UdpWorld("7");
     const [a, b] = pair(world, { keys });
     void a.endpoint.send(b.id, Buffer.from("first"));
     world.timers.advance(1000);
     b.endpoint.close();
-    const again = world.join("b", { generation: "2", keys });
-    void a.endpoint.send(b.id, Buffer.from("for the last life"));
+    const restarted = world.join("b", { generation: "2", keys });
+    void a.endpoint.send(b.id, Buffer.from("for the old generation"));
     world.timers.advance(100);
-    void a.endpoint.send(b.id, Buffer.from("for this life"));
+    void a.endpoint.send(b.id, Buffer.from("for the new generation"));
     world.timers.advance(1000);
-    expect(a.met.map(({ generation }) => generation)).toEqual(["1", "2"]);
-    expect(again.received.map(({ bytes }) => textOf(bytes))).toEqual(["for this life"]);
+    expect(a.peers.map(({ generation }) => generation)).toEqual(["1", "2"]);
+    expect(restarted.received.map(({ bytes }) => textOf(bytes))).toEqual([
+      "for the new generation",
+    ]);
     expect(a.lost).toBe(1);
   });
 
-  test("nothing that was recorded is accepted again, by the same life or by the next", () => {
+  test("rejects replayed datagrams before and after a restart", () => {
     const world = new UdpWorld("7");
     const recorded: Uint8Array[] = [];
     world.sniff = (datagram, _from, to) => {
@@ -209,32 +211,33 @@ describe.each([
     for (const datagram of recorded) b.endpoint.receive(datagram, "a");
     world.timers.advance(1000);
     expect(b.received).toHaveLength(1000);
-    const again = world.join("b", { generation: "2", keys });
-    for (const datagram of recorded) again.endpoint.receive(datagram, "a");
+    const restarted = world.join("b", { generation: "2", keys });
+    for (const datagram of recorded) restarted.endpoint.receive(datagram, "a");
     world.timers.advance(1000);
-    expect(again.received).toEqual([]);
+    expect(restarted.received).toEqual([]);
   });
 });
 
-describe("keys", () => {
-  test("who has another key is not heard", () => {
+describe("encryption keys", () => {
+  test("nodes with different keys cannot communicate", () => {
     const world = new UdpWorld("7");
     const a = world.join("a", { keys: [KEY] });
     const b = world.join("b", { keys: [NEXT_KEY] });
     const c = world.join("c");
-    for (const { endpoint } of [a, b, c]) for (const { id } of [a, b, c]) endpoint.learn(id, id);
+    for (const { endpoint } of [a, b, c])
+      for (const { id } of [a, b, c]) endpoint.setAddress(id, id);
     for (const from of [a, b, c]) {
       for (const to of [a, b, c]) if (to !== from) void from.endpoint.send(to.id, payload(1, 10));
     }
     world.timers.advance(60_000);
     for (const node of [a, b, c]) {
       expect(node.received).toEqual([]);
-      expect(node.met).toEqual([]);
+      expect(node.peers).toEqual([]);
       expect(node.lost).toBe(2);
     }
   });
 
-  test("can be changed while messages flow, none of which is lost", () => {
+  test("key rotation loses no messages", () => {
     const world = new UdpWorld("7");
     const [a, b] = pair(world, { keys: [KEY] });
     const steps = [
@@ -249,7 +252,7 @@ describe("keys", () => {
     for (const step of [() => {}, ...steps]) {
       step();
       for (let i = 0; i < 100; i++) {
-        // Also what would not be repeated.
+        // Send unreliably, so that retransmission cannot hide a loss.
         void a.endpoint.send(b.id, payload(sent, 10), sent > 0);
         void b.endpoint.send(a.id, payload(sent, 10), sent > 0);
         sent += 1;
@@ -260,19 +263,19 @@ describe("keys", () => {
     expect(a.received).toHaveLength(sent);
     expect(b.received).toHaveLength(sent);
     const late = world.join("c", { keys: [KEY] });
-    late.endpoint.greet("a");
+    late.endpoint.connect("a");
     world.timers.advance(10_000);
-    expect(late.met).toEqual([]);
+    expect(late.peers).toEqual([]);
   });
 });
 
-test("an address where nobody answers is asked at a steady rate, and whoever begins there is soon found", () => {
+test("retries an unresponsive address at a bounded rate and quickly finds a peer that starts there", () => {
   const world = new UdpWorld("1");
   const a = world.join("a");
   const perMinute = [1, 2].map(() => {
     const before = world.datagrams;
     for (let i = 0; i < 120; i++) {
-      a.endpoint.greet("b");
+      a.endpoint.connect("b");
       world.timers.advance(500);
     }
     return world.datagrams - before;
@@ -280,17 +283,17 @@ test("an address where nobody answers is asked at a steady rate, and whoever beg
   expect(Math.max(...perMinute)).toBeLessThan(250);
   world.join("b");
   world.timers.advance(1100);
-  expect(a.met.map(({ id }) => id)).toEqual(["b"]);
+  expect(a.peers.map(({ id }) => id)).toEqual(["b"]);
 });
 
 test("a reply sent during delivery carries the only acknowledgment", () => {
   const world = new UdpWorld("1");
   const a = world.join("a");
-  const b: Inhabitant = world.join("b", {
+  const b: UdpNode = world.join("b", {
     onMessage: () => void b.endpoint.send(a.id, Buffer.from("pong"), true),
   });
-  a.endpoint.learn(b.id, "b");
-  b.endpoint.greet("a");
+  a.endpoint.setAddress(b.id, "b");
+  b.endpoint.connect("a");
   world.timers.advance(1000);
   const senders: string[] = [];
   world.sniff = (_datagram, from) => {

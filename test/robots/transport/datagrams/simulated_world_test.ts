@@ -1,6 +1,4 @@
-/**
- * The protocol as a system of the simulated world, where robots also die, pause and return.
- */
+/** Tests the datagram protocol in the simulator, with crashes, pauses and restarts. */
 import { expect, test } from "vitest";
 import { DEFAULT_SCENARIO } from "../../../../coordinator/simulator/world/scenario.ts";
 import { swarmScenario } from "../../../../coordinator/simulator/world/swarm.ts";
@@ -15,25 +13,25 @@ import { robotId } from "../../../../robots/engine/ids.ts";
 import { randomBelow } from "../../../../robots/engine/random.ts";
 import { Endpoint } from "../../../../robots/transport/datagrams/endpoint.ts";
 import { Keyring } from "../../../../robots/transport/datagrams/keyring.ts";
-import { RETRY_DEFAULTS } from "../../../../robots/transport/datagrams/pace.ts";
+import { RETRY_DEFAULTS } from "../../../../robots/transport/datagrams/congestion.ts";
 import { runs } from "../../../support/runs.ts";
 
-/** Faults end after one and a half seconds; by this time all is repeated that can be. */
+/** Time by which all retransmissions have finished. Faults end after 1.5 s. */
 const LATE_MS = 10_000;
 
-/** A message and who it was sent to. */
+/** A sent message and its recipient. */
 interface Sent {
   readonly to: string;
   readonly text: string;
 }
 
-/** One life. */
-class Talker implements SystemNode<Uint8Array, number> {
+/** One generation of a node that sends numbered messages. */
+class TestNode implements SystemNode<Uint8Array, number> {
   readonly received: string[] = [];
-  /** Messages that it was told may be lost, as their receiver has died. */
+  /** Number of messages reported as lost because their recipient crashed. */
   lost = 0;
   readonly endpoint: Endpoint;
-  /** Long after all faults have ended. */
+  /** Whether `LATE_MS` has elapsed. */
   isLate = false;
   readonly #name: string;
   readonly #others: readonly string[];
@@ -55,17 +53,17 @@ class Talker implements SystemNode<Uint8Array, number> {
         message: (bytes) => this.received.push(Buffer.from(bytes).toString()),
         lost: (_to, count) => void (this.lost += count),
       },
-      met() {},
+      onPeer() {},
     });
     environment.after(LATE_MS, () => (this.isLate = true));
-    for (const other of this.#others) this.endpoint.learn(robotId(other), other);
+    for (const other of this.#others) this.endpoint.setAddress(robotId(other), other);
   }
 
   receive(datagram: Uint8Array, from: string): void {
     this.endpoint.receive(datagram, from);
   }
 
-  /** Sends the next message to one of the others, which the number picks. */
+  /** Sends the next message to the peer selected by `number`. */
   operate(number: number): Sent {
     const to = this.#others[number % this.#others.length]!;
     const text = `${this.#name}: ${(this.#sent += 1)}`;
@@ -74,28 +72,29 @@ class Talker implements SystemNode<Uint8Array, number> {
   }
 }
 
-/** Knows which lives were there when something was sent. */
-class EachArrivesOnce implements Invariant<Talker, number> {
+/** Checks exactly-once delivery, tracking the sending and receiving generation of each message. */
+class EachArrivesOnce implements Invariant<TestNode, number> {
   readonly name = "each_arrives_once";
-  readonly #present = new Map<string, Talker>();
-  readonly #sent: { readonly from: Talker; readonly to: Talker; readonly text: string }[] = [];
+  readonly #present = new Map<string, TestNode>();
+  readonly #sent: { readonly from: TestNode; readonly to: TestNode; readonly text: string }[] = [];
 
-  stepped({ id, node }: { id: string; node: Talker }): string | undefined {
+  afterStep({ id, node }: { id: string; node: TestNode }): string | undefined {
     this.#present.set(id, node);
-    const times = new Set(node.received);
-    return times.size === node.received.length ? undefined : `${id} received a message twice`;
+    const unique = new Set(node.received);
+    return unique.size === node.received.length ? undefined : `${id} received a message twice`;
   }
 
-  operated({ node }: { node: Talker }, _number: number, result: unknown): undefined {
+  afterOperation({ node }: { node: TestNode }, _number: number, result: unknown): undefined {
     const { to, text } = result as Sent;
     const receiver = this.#present.get(to);
     if (receiver !== undefined) this.#sent.push({ from: node, to: receiver, text });
   }
 
-  ended(): string | undefined {
-    const living = new Set(this.#present.values());
+  atEnd(): string | undefined {
+    const surviving = new Set(this.#present.values());
     const missing = this.#sent.filter(
-      ({ from, to, text }) => living.has(from) && living.has(to) && !to.received.includes(text),
+      ({ from, to, text }) =>
+        surviving.has(from) && surviving.has(to) && !to.received.includes(text),
     );
     for (const [from, texts] of Map.groupBy(missing, (sent) => sent.from)) {
       if (texts.length > from.lost) return `neither arrived nor reported lost: ${texts[0]!.text}`;
@@ -104,25 +103,25 @@ class EachArrivesOnce implements Invariant<Talker, number> {
   }
 }
 
-const system: System<Uint8Array, number, Talker> = {
-  create: (environment) => new Talker(environment),
+const system: System<Uint8Array, number, TestNode> = {
+  create: (environment) => new TestNode(environment),
   operation: (random) => randomBelow(random, 100),
   invariants: () => [new EachArrivesOnce()],
   converged: (nodes) => nodes.every(({ isLate }) => isLate),
   codec: { encode: (datagram) => datagram, decode: (datagram) => datagram },
 };
 
-test("between two lives each message arrives once, whatever else happens", () => {
+test("delivers each message between surviving processes once or reports it as lost", () => {
   const simulate = simulateSystem(system);
-  let deaths = 0;
+  let restarts = 0;
   for (let seed = 1; seed <= runs(100, 5000); seed++) {
     const scenario = swarmScenario({ ...DEFAULT_SCENARIO, robots: 2 + (seed % 4) }, String(seed));
-    // A transport is given a clock that only goes forward.
+    // Exclude clock faults, because transports require a monotonic clock.
     const rules = scenario.plan.rules.filter(({ kind }) => !kind.startsWith("clock"));
     const plan = { ...scenario.plan, rules };
     const { violations, generations } = simulate({ ...scenario, plan, convergenceRoundsMax: 400 });
     expect(violations, `seed ${seed}`).toEqual([]);
-    deaths += generations - scenario.robots;
+    restarts += generations - scenario.robots;
   }
-  expect(deaths).toBeGreaterThan(10);
+  expect(restarts).toBeGreaterThan(10);
 });

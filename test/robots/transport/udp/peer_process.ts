@@ -1,5 +1,6 @@
 /**
- * A process that talks over UDP and does what its parent says; a third of its datagrams get lost.
+ * A child process that runs a UDP transport with 30% packet loss, controlled by its parent over
+ * IPC.
  *
  * @module
  */
@@ -12,19 +13,19 @@ export interface PeerSettings {
   readonly name: string;
   readonly generation: string;
   readonly port: number;
-  /** One byte, repeated. */
+  /** Byte that is repeated to form the cluster key. */
   readonly key: number;
 }
 
-export type PeerOrder =
-  | { readonly do: "greet"; readonly address: string }
-  | { readonly do: "send"; readonly to: string; readonly texts: readonly string[] }
-  | { readonly do: "add" | "use" | "remove"; readonly key: number };
+export type PeerCommand =
+  | { readonly kind: "connect"; readonly address: string }
+  | { readonly kind: "send"; readonly to: string; readonly texts: readonly string[] }
+  | { readonly kind: "add" | "use" | "remove"; readonly key: number };
 
 export type PeerReport =
-  | { readonly is: "open"; readonly address: string }
-  | { readonly is: "met"; readonly peer: PeerInfo }
-  | { readonly is: "received"; readonly text: string };
+  | { readonly kind: "open"; readonly address: string }
+  | { readonly kind: "peer"; readonly peer: PeerInfo }
+  | { readonly kind: "received"; readonly text: string };
 
 const { name, generation, port, key } = JSON.parse(process.argv[2]!) as PeerSettings;
 const transport = await openUdpTransport({
@@ -41,22 +42,23 @@ const transport = await openUdpTransport({
       startedAtMs: 0,
     }),
 });
-transport.onPeer((peer) => report({ is: "met", peer }));
+transport.onPeer((peer) => report({ kind: "peer", peer }));
 await transport.start({
-  message: (bytes) => report({ is: "received", text: Buffer.from(bytes).toString() }),
+  message: (bytes) => report({ kind: "received", text: Buffer.from(bytes).toString() }),
   malformed() {},
   lost() {},
 });
-process.on("message", (order: PeerOrder) => {
-  if (order.do === "greet") transport.greet(order.address);
-  else if (order.do !== "send") transport.keys[order.do](keyOf(order.key));
-  else for (const text of order.texts) void transport.send(robotId(order.to), Buffer.from(text));
+process.on("message", (command: PeerCommand) => {
+  if (command.kind === "connect") transport.connect(command.address);
+  else if (command.kind !== "send") transport.keyring[command.kind](keyOf(command.key));
+  else
+    for (const text of command.texts) void transport.send(robotId(command.to), Buffer.from(text));
 });
 process.on("disconnect", () => process.exit());
-report({ is: "open", address: transport.address });
+report({ kind: "open", address: transport.address });
 
-function report(what: PeerReport): void {
-  process.send!(what);
+function report(event: PeerReport): void {
+  process.send!(event);
 }
 
 function keyOf(byte: number): Uint8Array {

@@ -1,6 +1,4 @@
-/**
- * The transport on real sockets: who may listen where, greetings by name, and what happens at the end.
- */
+/** Tests the UDP transport on real sockets: bind restrictions, name resolution and shutdown. */
 import { Socket } from "node:dgram";
 import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { robotId } from "../../../../robots/engine/ids.ts";
@@ -21,39 +19,39 @@ afterEach(async () => {
   await Promise.all(opened.splice(0).map((transport) => transport.close()));
 });
 
-interface Ear {
+interface Receiver {
   readonly transport: DatagramTransport;
   readonly texts: string[];
-  readonly met: PeerInfo[];
+  readonly peers: PeerInfo[];
 }
 
-async function open(name: string, options: Partial<UdpTransportOptions> = {}): Promise<Ear> {
+async function open(name: string, options: Partial<UdpTransportOptions> = {}): Promise<Receiver> {
   const transport = await openUdpTransport({ self: name, generation: "1", ...options });
   opened.push(transport);
-  const ear: Ear = { transport, texts: [], met: [] };
-  transport.onPeer((peer) => ear.met.push(peer));
+  const receiver: Receiver = { transport, texts: [], peers: [] };
+  transport.onPeer((peer) => receiver.peers.push(peer));
   await transport.start({
-    message: (bytes, source) => ear.texts.push(`${source}: ${Buffer.from(bytes).toString()}`),
+    message: (bytes, source) => receiver.texts.push(`${source}: ${Buffer.from(bytes).toString()}`),
     malformed() {},
     lost() {},
   });
-  return ear;
+  return receiver;
 }
 
-describe("without a key", () => {
-  test("listens to this machine alone, unless it may be insecure", async () => {
+describe("openUdpTransport()", () => {
+  test("requires a key or insecure for a non-loopback address", async () => {
     await expect(open("a", { host: "0.0.0.0" })).rejects.toThrow(
-      /^cannot let other machines reach .* without a cluster key or "insecure: true"$/,
+      /^cannot listen on non-loopback address .*: set a cluster key or "insecure: true"$/,
     );
     const b = await open("b", { host: "0.0.0.0", insecure: true });
-    expect(b.transport.address, "where others reach it").not.toMatch(/^0/);
+    expect(b.transport.address, "advertised address").not.toMatch(/^0/);
     await open("c", { host: "0.0.0.0", keys: [KEY] });
     await open("d", { host: "localhost" });
   });
 
-  test("refuses a key of another length", async () => {
+  test("rejects a key of the wrong length", async () => {
     await expect(open("a", { keys: [new Uint8Array(5)] })).rejects.toThrow(
-      "a cluster key must have 32 bytes: got 5",
+      "cluster key must be 32 bytes, got 5",
     );
   });
 });
@@ -61,28 +59,28 @@ describe("without a key", () => {
 test.each([
   ["127.0.0.1", "localhost"],
   ["::1", "[::1]"],
-])("on %s peers find each other through %s, and each hears of the other", async (host, name) => {
+])("peers bound to %s connect through %s and both report the handshake", async (host, name) => {
   const [a, b] = await Promise.all([open("a", { host }), open("b", { host })]);
   const port = b.transport.address.split(":").at(-1)!;
-  a.transport.greet(`${name}:${port}`);
-  await eventually(() => a.met.length === 1 && b.met.length === 1);
-  expect(a.met).toEqual([{ id: "b", generation: "1", address: b.transport.address }]);
-  expect(b.met).toEqual([{ id: "a", generation: "1", address: a.transport.address }]);
+  a.transport.connect(`${name}:${port}`);
+  await eventually(() => a.peers.length === 1 && b.peers.length === 1);
+  expect(a.peers).toEqual([{ id: "b", generation: "1", address: b.transport.address }]);
+  expect(b.peers).toEqual([{ id: "a", generation: "1", address: a.transport.address }]);
   await b.transport.send(robotId("a"), Buffer.from("hello"));
   await eventually(() => a.texts.length > 0);
   expect(a.texts).toEqual(["b: hello"]);
 });
 
-test("refuses an address without a port in one line", async () => {
+test("connect() rejects an address without a port", async () => {
   const { transport } = await open("a");
-  expect(() => transport.greet("localhost")).toThrow(
-    'an address must be host:port: got "localhost"',
+  expect(() => transport.connect("localhost")).toThrow(
+    'address must be host:port, got "localhost"',
   );
 });
 
-test("what was sent just before the end arrives", async () => {
+test("delivers a message sent just before close()", async () => {
   const [a, b] = await Promise.all([open("a"), open("b")]);
-  a.transport.learn(robotId("b"), b.transport.address);
+  a.transport.setAddress(robotId("b"), b.transport.address);
   void a.transport.send(robotId("b"), Buffer.from("goodbye"));
   await a.transport.close();
   await eventually(() => b.texts.length > 0);

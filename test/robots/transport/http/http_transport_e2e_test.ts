@@ -1,6 +1,4 @@
-/**
- * Goal: servers that listen already gossip with few requests, and nothing that others send to them does harm.
- */
+/** Tests the HTTP transport: batching, retransmission and handling of malicious requests. */
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createServer, type Server } from "node:http";
@@ -19,14 +17,14 @@ import {
 } from "../../../../robots/transport/http/http_transport.ts";
 import { PostMedium, urlOf } from "../../../../robots/transport/http/post_medium.ts";
 import { robotId } from "../../../../robots/engine/ids.ts";
-import { garbled } from "../../../../robots/faults/damage.ts";
+import { randomize } from "../../../../robots/faults/corruption.ts";
 import { selfSigned } from "../../../support/certificate.ts";
 import { eventually } from "../../../support/eventually.ts";
 import { runs } from "../../../support/runs.ts";
 
 const KEY = new Uint8Array(32).fill(7);
 
-interface Ear {
+interface Receiver {
   readonly transport: HttpTransport;
   readonly texts: string[];
 }
@@ -35,7 +33,7 @@ async function open(
   self: string,
   address: string,
   options: Partial<HttpTransportOptions> = {},
-): Promise<Ear> {
+): Promise<Receiver> {
   const transport = new HttpTransport({ self, address, ...options });
   onTestFinished(() => transport.close());
   const texts: string[] = [];
@@ -47,7 +45,7 @@ async function open(
   return { transport, texts };
 }
 
-async function listening(server: Server, port = 0): Promise<number> {
+async function listen(server: Server, port = 0): Promise<number> {
   await once(server.listen(port, "127.0.0.1"), "listening");
   onTestFinished(() => {
     server.closeAllConnections();
@@ -56,19 +54,19 @@ async function listening(server: Server, port = 0): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-/** Two servers that gossip. */
+/** Starts two servers with one transport each. */
 async function pair(options: Partial<HttpTransportOptions> = {}, secure?: object) {
   const servers = [0, 1].map(() => (secure ? createSecureServer(secure) : createServer()));
   const scheme = secure ? "https" : "http";
-  const ears: Ear[] = [];
+  const receivers: Receiver[] = [];
   for (const [i, server] of servers.entries()) {
-    const address = `${scheme}://127.0.0.1:${await listening(server)}`;
-    const ear = await open("ab"[i]!, address, options);
-    server.on("request", ear.transport.listener);
-    ears.push(ear);
+    const address = `${scheme}://127.0.0.1:${await listen(server)}`;
+    const receiver = await open("ab"[i]!, address, options);
+    server.on("request", receiver.transport.listener);
+    receivers.push(receiver);
   }
-  const [a, b] = ears as [Ear, Ear];
-  a.transport.learn("b", b.transport.address);
+  const [a, b] = receivers as [Receiver, Receiver];
+  a.transport.setAddress("b", b.transport.address);
   return { a, b, servers };
 }
 
@@ -77,7 +75,7 @@ function request(options: RequestInit, headers: Record<string, string> = {}): Re
   return new Request("http://127.0.0.1/gossip", { method: "POST", ...options, headers: all });
 }
 
-test("messages that are sent together leave in one request, on a connection that is kept", async () => {
+test("batches messages into few requests over keep-alive connections", async () => {
   const { a, b, servers } = await pair();
   let [requests, connections] = [0, 0];
   servers[1]!.on("request", () => (requests += 1)).on("connection", () => (connections += 1));
@@ -90,26 +88,26 @@ test("messages that are sent together leave in one request, on a connection that
   expect(connections).toBeLessThanOrEqual(2);
 });
 
-test("a message waits for a server that starts later", async () => {
+test("delivers a message to a server that starts after it was sent", async () => {
   const server = createServer();
-  const port = await listening(server);
+  const port = await listen(server);
   await new Promise((resolve) => server.close(resolve));
   const a = await open("a", "127.0.0.1:9");
-  a.transport.learn("b", `127.0.0.1:${port}`);
+  a.transport.setAddress("b", `127.0.0.1:${port}`);
   await a.transport.send("b" as never, Buffer.from("hello"));
   const b = await open("b", `127.0.0.1:${port}`);
-  await listening(server.on("request", b.transport.listener), port);
+  await listen(server.on("request", b.transport.listener), port);
   await eventually(() => b.texts.length === 1);
   expect(b.texts).toEqual(["a: hello"]);
 });
 
-test("a server that speaks something else is asked rarely, until a peer is heard from there", async () => {
+test("backs off from a non-peer server until a request arrives from its address", async () => {
   let requests = 0;
   const server = createServer((_, response) => {
     requests += 1;
     response.writeHead(400).end();
   });
-  const address = urlOf(`127.0.0.1:${await listening(server)}`);
+  const address = urlOf(`127.0.0.1:${await listen(server)}`);
   const medium = new PostMedium(robotId("a"), "127.0.0.1:9");
   onTestFinished(() => medium.close());
   medium.route(robotId("b"), address);
@@ -117,12 +115,12 @@ test("a server that speaks something else is asked rarely, until a peer is heard
   for (let i = 0; i < 100; i++) await send();
   expect(requests).toBeLessThan(10);
   const before = requests;
-  medium.answer([], address, () => {});
+  medium.respond([], address, () => {});
   await send();
   expect(requests).toBe(before + 1);
 });
 
-test("a server that changes the protocol keeps nobody from ending", async () => {
+test("does not hang if a server responds with a protocol upgrade", async () => {
   let requests = 0;
   const server = createServer();
   server.on("connection", (socket) =>
@@ -132,13 +130,13 @@ test("a server that changes the protocol keeps nobody from ending", async () => 
     }),
   );
   const medium = new PostMedium(robotId("a"), "127.0.0.1:9");
-  medium.route(robotId("b"), urlOf(`127.0.0.1:${await listening(server)}`));
+  medium.route(robotId("b"), urlOf(`127.0.0.1:${await listen(server)}`));
   await medium.send(robotId("b"), Uint8Array.of(1));
   await medium.close();
   expect(requests).toBe(1);
 });
 
-test("each message arrives once though a third of what is sent gets lost", async () => {
+test("delivers each message once under 30% packet loss", async () => {
   const plan = { rules: [{ kind: "loss", rate: 0.3 } as const] };
   const { a, b } = await pair({
     keys: [KEY],
@@ -150,7 +148,7 @@ test("each message arrives once though a third of what is sent gets lost", async
   expect(b.texts.toSorted()).toEqual(sent.toSorted());
 });
 
-test("over HTTPS with certificates of one's own", async (context) => {
+test("delivers over HTTPS with a custom CA", async (context) => {
   const files = selfSigned(context);
   const [cert, key] = [files.cert, files.key].map((file) => readFileSync(file, "utf8"));
   const { a, b } = await pair({ ca: cert! }, { cert, key });
@@ -159,27 +157,27 @@ test("over HTTPS with certificates of one's own", async (context) => {
   expect(b.texts).toEqual(["a: hello"]);
 });
 
-test("behind a server in web-standard terms", async () => {
+test("delivers through handle() on a Fetch API server", async () => {
   const server = createServer();
-  const address = `127.0.0.1:${await listening(server)}`;
+  const address = `127.0.0.1:${await listen(server)}`;
   const [a, b] = [await open("a", `${address}/a`), await open("b", `${address}/b`)];
   server.on("request", async ({ url, method, headers }, response) => {
     const body = Readable.toWeb(response.req) as ReadableStream;
     const entries = Object.entries(headers) as [string, string][];
     const options = { method: method!, headers: entries, body, duplex: "half" as const };
     const { transport } = url === "/a" ? a : b;
-    const answer = await transport.handle(new Request(`http://${address}${url}`, options));
-    response.writeHead(answer.status, Object.fromEntries(answer.headers));
-    response.end(await answer.bytes());
+    const reply = await transport.handle(new Request(`http://${address}${url}`, options));
+    response.writeHead(reply.status, Object.fromEntries(reply.headers));
+    response.end(await reply.bytes());
   });
-  a.transport.greet(`${address}/b`);
+  a.transport.connect(`${address}/b`);
   await a.transport.send(a.transport.self, Buffer.from("to myself"));
   a.transport.onPeer(({ id }) => void a.transport.send(id, Buffer.from("hello")));
   await eventually(() => b.texts.length === 1);
   expect([a.texts, b.texts]).toEqual([["a: to myself"], ["a: hello"]]);
 });
 
-test("refuses what no peer sends, with the status that says why", async () => {
+test("rejects invalid requests with the matching status code", async () => {
   const { transport } = await open("a", "127.0.0.1:8081");
   const body = pack([Uint8Array.of(1, 2, 3)]);
   const statuses: [number, Request][] = [
@@ -198,18 +196,18 @@ test("refuses what no peer sends, with the status that says why", async () => {
   expect((await transport.handle(request({ body }))).status).toBe(503);
 });
 
-test("without a key it is for this machine alone", () => {
+test("rejects a malformed address, or a non-loopback address without a key", () => {
   expect(() => new HttpTransport({ self: "a", address: "10.0.0.1:8081" })).toThrow(
-    'cannot let other machines reach http://10.0.0.1:8081/gossip without a cluster key or "insecure: true"',
+    'cannot listen on non-loopback address http://10.0.0.1:8081/gossip: set a cluster key or "insecure: true"',
   );
   expect(() => new HttpTransport({ self: "a", address: "a b" })).toThrow(
-    'an address must be host:port or a URL of HTTP: got "a b"',
+    'address must be host:port or an HTTP URL, got "a b"',
   );
 });
 
-test("nobody can make it send requests to an address that has not proved to be there", async () => {
+test("never sends requests to an unverified address", async () => {
   let requests = 0;
-  const port = await listening(
+  const port = await listen(
     createServer((_, response) => {
       requests += 1;
       response.end();
@@ -218,8 +216,8 @@ test("nobody can make it send requests to an address that has not proved to be t
   const { transport, texts } = await open("a", "127.0.0.1:8081", { keys: [KEY] });
   const random = seededRandom("hostile");
   for (let i = 0; i < runs(500, 20_000); i++) {
-    const datagram = garbled(new Uint8Array(60), random);
-    // As a greeting, an answer or anything else.
+    const datagram = randomize(new Uint8Array(60), random);
+    // Cycle through all datagram kinds, including invalid ones.
     datagram[0] = i % 5;
     const headers = { "hearsay-address": `127.0.0.1:${port}` };
     const response = await transport.handle(request({ body: pack([datagram]) }, headers));

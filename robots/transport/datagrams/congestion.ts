@@ -1,19 +1,23 @@
 /**
- * How long to wait for an acknowledgment and how much may be on its way: round trips are measured as in
- * RFC 6298, and the window grows and shrinks as in RFC 5681, but never below what a lossy link needs.
+ * Retransmission timeouts (RFC 6298) and congestion control (RFC 5681), with a minimum window that
+ * keeps lossy links usable.
  *
  * @module
  */
 
-/** Parameters of retransmission. */
+/** Retransmission settings. */
 export interface RetryOptions {
-  /** How long the first try waits for an answer before any round trip was measured. @default 100 */
+  /** Timeout used until a round-trip time has been measured, in milliseconds. @default 100 */
   readonly firstTimeoutMs?: number;
-  /** Each further try waits twice as long, up to this. @default 8000 */
+  /** Maximum timeout in milliseconds. The timeout doubles with each retry. @default 8000 */
   readonly timeoutMsMax?: number;
-  /** No try waits less, however quick the answers are: a busy process is late. @default 20 */
+  /**
+   * Minimum timeout in milliseconds, which allows for scheduling delays on a busy peer.
+   *
+   * @default 20 (100 for HTTP)
+   */
   readonly timeoutMsMin?: number;
-  /** Tries after the first, all without any sign of life, before a peer counts as unreachable. @default 8 */
+  /** Number of retries without any response before a peer is considered unreachable. @default 8 */
   readonly retriesMax?: number;
 }
 
@@ -24,32 +28,32 @@ export const RETRY_DEFAULTS: Required<RetryOptions> = {
   retriesMax: 8,
 };
 
-/** Datagrams on their way at the beginning. */
-const WINDOW_FIRST = 32;
+/** Initial congestion window, in datagrams. */
+const WINDOW_INITIAL = 32;
 
-/** Losses by chance must not bring a link to a standstill. */
+/** Minimum congestion window, so that random packet loss cannot stall the link. */
 const WINDOW_MIN = 16;
 
-/** What is left of the window after a loss. */
+/** Factor by which the window is multiplied after a loss. */
 const DECREASE = 0.7;
 
-export class Pace {
+export class CongestionControl {
   readonly #retry: Required<RetryOptions>;
   #smoothedMs = 0;
   #variationMs = 0;
-  #window = WINDOW_FIRST;
+  #window = WINDOW_INITIAL;
   #threshold = Infinity;
 
   constructor(retry: Required<RetryOptions>) {
     this.#retry = retry;
   }
 
-  /** Datagrams that may be on their way. */
+  /** Maximum number of datagrams in flight. */
   get window(): number {
     return this.#window;
   }
 
-  /** How long a transmission waits for its acknowledgment, the `tries`-th (from 0) without a sign of life. */
+  /** Returns the retransmission timeout after `tries` unacknowledged attempts. */
   timeoutMs(tries: number): number {
     const { firstTimeoutMs, timeoutMsMin, timeoutMsMax } = this.#retry;
     const measuredMs = this.#smoothedMs + Math.max(1, 4 * this.#variationMs);
@@ -57,8 +61,8 @@ export class Pace {
     return Math.min(timeoutMsMax, baseMs * 2 ** tries);
   }
 
-  /** A round trip of something that was sent once. */
-  measured(roundTripMs: number): void {
+  /** Records a round-trip time sample from a segment that was not retransmitted. */
+  recordRoundTrip(roundTripMs: number): void {
     const tripMs = Math.max(roundTripMs, Number.MIN_VALUE);
     if (this.#smoothedMs === 0) {
       this.#smoothedMs = tripMs;
@@ -69,12 +73,12 @@ export class Pace {
     this.#smoothedMs += (tripMs - this.#smoothedMs) / 8;
   }
 
-  /** `count` datagrams arrived while the window was in use. */
+  /** Grows the window after `count` datagrams are acknowledged. */
   grow(count: number): void {
     this.#window += this.#window < this.#threshold ? count : count / this.#window;
   }
 
-  /** To be called once a round trip at most. */
+  /** Shrinks the window after a loss. Call at most once per round trip. */
   shrink(): void {
     this.#window = Math.max(WINDOW_MIN, this.#window * DECREASE);
     this.#threshold = this.#window;

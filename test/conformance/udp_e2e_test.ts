@@ -1,9 +1,7 @@
-/**
- * The conformance suite over UDP.
- */
+/** Runs the conformance suite over UDP. */
 import type { DatagramTransport } from "../../robots/transport/datagrams/datagram_transport.ts";
 import { openUdpTransport } from "../../robots/transport/udp/udp_transport.ts";
-import { introduce, UNREAD_DATAGRAMS_MAX } from "./bench.ts";
+import { exchangeAddresses, UNREAD_DATAGRAMS_MAX } from "./harness.ts";
 import { transportConformance } from "./transport_conformance.ts";
 
 transportConformance("UDP", async () => {
@@ -11,7 +9,7 @@ transportConformance("UDP", async () => {
   return {
     async transport(self) {
       const transport = await openUdpTransport({ self, generation: String(opened.length) });
-      introduce(transport, opened);
+      exchangeAddresses(transport, opened);
       return transport;
     },
     lossless: false,

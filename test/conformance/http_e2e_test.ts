@@ -1,11 +1,9 @@
-/**
- * The conformance suite over HTTP: all robots live behind one server that listens already.
- */
+/** Runs the conformance suite over HTTP, with all robots mounted on one server. */
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { HttpTransport } from "../../robots/transport/http/http_transport.ts";
-import { introduce, UNREAD_DATAGRAMS_MAX } from "./bench.ts";
+import { exchangeAddresses, UNREAD_DATAGRAMS_MAX } from "./harness.ts";
 import { transportConformance } from "./transport_conformance.ts";
 
 transportConformance("HTTP", async () => {
@@ -19,7 +17,7 @@ transportConformance("HTTP", async () => {
   return {
     async transport(self) {
       const transport = new HttpTransport({ self, address: `127.0.0.1:${port}/${self}` });
-      introduce(transport, opened);
+      exchangeAddresses(transport, opened);
       return transport;
     },
     lossless: false,

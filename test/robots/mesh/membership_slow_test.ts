@@ -1,7 +1,4 @@
-/**
- * Goal: everybody learns who is there: quickly, and without taking a slow or badly connected member for a
- * dead one.
- */
+/** Tests that membership converges quickly and that slow or lossy members are not declared dead. */
 import { expect, test } from "vitest";
 
 import { runs, seeds } from "../../support/runs.ts";
@@ -9,7 +6,7 @@ import { MeshWorld, type WorldNode } from "./mesh_world.ts";
 
 function meshOf(count: number, seed = "1"): [MeshWorld, WorldNode[]] {
   const world = new MeshWorld(seed);
-  const nodes = Array.from({ length: count }, (_, i) => world.begin(`n${i}`, { peers: ["n0"] }));
+  const nodes = Array.from({ length: count }, (_, i) => world.start(`n${i}`, { peers: ["n0"] }));
   world.until(() => nodes.every(({ core }) => core.membership.size === count));
   return [world, nodes];
 }
@@ -18,11 +15,11 @@ function saw(nodes: readonly WorldNode[], event: string): boolean {
   return nodes.every(({ events }) => events.includes(event));
 }
 
-function half(id: string): boolean {
+function isInFirstHalf(id: string): boolean {
   return id < "n3";
 }
 
-test("members learn of each other through one of them", () => {
+test("members discover each other through a single seed", () => {
   const [, nodes] = meshOf(10);
   expect(nodes[3]!.events.filter((event) => event.endsWith("joined"))).toHaveLength(9);
 });
@@ -30,10 +27,10 @@ test("members learn of each other through one of them", () => {
 test.each([
   [10, 10_000, seeds(10, 1000)],
   [100, 15_000, seeds(1, 50)],
-])("of %i members a death is known within %i ms", (count, maxMs, all) => {
+])("a mesh of %i members detects a failure within %i ms", (count, maxMs, all) => {
   for (const seed of all) {
     const [world, nodes] = meshOf(count, seed);
-    world.pass(2000 + 2000 * world.random());
+    world.advance(2000 + 2000 * world.random());
     world.kill("n1");
     const others = nodes.filter((_, i) => i !== 1);
     expect(
@@ -47,10 +44,10 @@ test.each([
   [2, 3, 10_000],
   [3, 5, 13_000],
   [9, 10, 25_000],
-])("when %i of %i members die at once the others know within %i ms", (deaths, count, maxMs) => {
+])("detects the simultaneous failure of %i of %i members within %i ms", (deaths, count, maxMs) => {
   for (const seed of seeds(10, 1000)) {
     const [world, nodes] = meshOf(count, seed);
-    world.pass(2000 + 2000 * world.random());
+    world.advance(2000 + 2000 * world.random());
     const dead = nodes.splice(0, deaths);
     for (let i = 0; i < deaths; i++) world.kill(`n${i}`);
     const known = (): boolean => dead.every((_, i) => saw(nodes, `n${i} failed`));
@@ -58,31 +55,33 @@ test.each([
   }
 });
 
-const CROWD = runs(100, 1000);
+const NODE_COUNT = runs(100, 1000);
 
-test(`${CROWD} nodes that are restarted at once know each other within 10 s`, () => {
-  const [world, nodes] = meshOf(CROWD);
-  const again = nodes.map((_, i) => world.begin(`n${i}`, { peers: ["n0"] }));
-  const all = again.map(({ core }) => core.state.node);
-  const last = (): boolean =>
-    again.every(({ core }) => all.every((name) => core.generations(name)));
+test(`${NODE_COUNT} nodes rediscover each other within 10 s of a simultaneous restart`, () => {
+  const [world, nodes] = meshOf(NODE_COUNT);
+  const restarted = nodes.map((_, i) => world.start(`n${i}`, { peers: ["n0"] }));
+  const all = restarted.map(({ core }) => core.state.node);
+  const allCurrent = (): boolean =>
+    restarted.every(({ core }) => all.every((name) => core.isAlive(name)));
   expect(
-    world.until(() => again.every(({ core }) => core.membership.size === CROWD) && last()),
+    world.until(
+      () => restarted.every(({ core }) => core.membership.size === NODE_COUNT) && allCurrent(),
+    ),
   ).toBeLessThan(10_000);
 });
 
-test("who says goodbye is gone at once", () => {
+test("a graceful leave reaches all members within a second", () => {
   const [world, nodes] = meshOf(5);
   nodes[1]!.core.close();
   const others = nodes.filter((_, i) => i !== 1);
   expect(world.until(() => saw(others, "n1 left"))).toBeLessThan(1000);
 });
 
-test("half of all messages of 100 members may get lost for 30 s, and nobody counts as dead", () => {
+test("declares none of 100 members dead during 30 s of 50% message loss", () => {
   for (const seed of seeds(1, 20)) {
     const [world, nodes] = meshOf(100, seed);
-    world.loses = () => world.random() < 0.5;
-    world.pass(30_000);
+    world.shouldDrop = () => world.random() < 0.5;
+    world.advance(30_000);
     const events = nodes.flatMap((node) => node.events);
     expect(
       events.filter((event) => event.endsWith("failed")),
@@ -91,39 +90,39 @@ test("half of all messages of 100 members may get lost for 30 s, and nobody coun
   }
 });
 
-test("two halves that were cut off find each other again", () => {
+test("both sides of a partition reconnect after it heals", () => {
   const [world, nodes] = meshOf(6);
-  world.loses = (from, to) => half(from) !== half(to);
+  world.shouldDrop = (from, to) => isInFirstHalf(from) !== isInFirstHalf(to);
   world.until(() => nodes.every(({ core }) => core.membership.size === 3));
-  world.loses = () => false;
+  world.shouldDrop = () => false;
   expect(world.until(() => nodes.every(({ core }) => core.membership.size === 6))).toBeLessThan(
     5000,
   );
 });
 
-test("a node that returns under its name is another life of it", () => {
+test("reports a restarted node as returned rather than as a new member", () => {
   const [world, nodes] = meshOf(3);
-  world.begin("n1", { peers: ["n0"] });
-  world.pass(3000);
+  world.start("n1", { peers: ["n0"] });
+  world.advance(3000);
   expect(nodes[2]!.events).toContain("n1 returned");
   expect(nodes[2]!.core.membership.size).toBe(3);
 });
 
-test("a node that has stopped says nothing of the others any more", () => {
+test("a stopped node emits no further membership events", () => {
   const [world, nodes] = meshOf(3);
-  // So there is always a probe without an answer yet.
+  // High latency ensures that a probe is outstanding when the node stops.
   world.latencyMs = 400;
-  world.pass(5000);
+  world.advance(5000);
   const { core, events } = nodes[0]!;
   core.stop();
   events.length = 0;
-  world.pass(60_000);
+  world.advance(60_000);
   expect(events).toEqual([]);
 });
 
-test("a node whose clock was put back is told that it needs a later life", () => {
+test("a node that restarts with its clock set back learns that its generation is superseded", () => {
   const [world] = meshOf(3);
-  const back = world.begin("n1", { peers: ["n0"] }, -3_600_000);
-  world.pass(3000);
-  expect(back.events.some((event) => event.startsWith("outlived by"))).toBe(true);
+  const restarted = world.start("n1", { peers: ["n0"] }, -3_600_000);
+  world.advance(3000);
+  expect(restarted.events.some((event) => event.startsWith("superseded by"))).toBe(true);
 });

@@ -1,6 +1,6 @@
 /**
- * The stream reader: each entry once and in order, nothing left behind, whatever becomes of its
- * connection.
+ * Tests that `StreamReader` delivers entries once and in order, trims them, and survives connection
+ * failures.
  *
  * @module
  */
@@ -51,7 +51,7 @@ async function fixture(url = redisUrl) {
   };
 }
 
-/** The id of the connection with this name, once it waits in a blocking read. */
+/** Waits until the named connection is in a blocking read and returns its client ID. */
 async function blockedClient(admin: Redis, name: string): Promise<string> {
   let id: string | undefined;
   await eventually(async () => {
@@ -67,7 +67,7 @@ function numbers(from: number, to: number): string[] {
   return Array.from({ length: to - from + 1 }, (_, i) => `${from + i}`);
 }
 
-test("delivers what was there before and what comes later, once and in order", async () => {
+test("delivers existing and new entries once and in order", async () => {
   const { add, start, texts, entries } = await fixture();
   for (const n of numbers(1, 30)) await add(n);
   start();
@@ -76,7 +76,7 @@ test("delivers what was there before and what comes later, once and in order", a
   expect(texts()).toEqual(numbers(1, 60));
 });
 
-test("delivers more entries than one read holds", async () => {
+test("delivers a backlog larger than one read", async () => {
   const { admin, key, start, texts, entries } = await fixture();
   const pipeline = admin.pipeline();
   for (const n of numbers(1, 1300)) pipeline.xadd(key, "*", "n", n);
@@ -86,7 +86,7 @@ test("delivers more entries than one read holds", async () => {
   expect(texts()).toEqual(numbers(1, 1300));
 });
 
-test("trims what it has read, so that XLEN is what it has not", async () => {
+test("trims consumed entries so that XLEN equals the backlog", async () => {
   const { add, admin, key, start, entries } = await fixture();
   for (const n of numbers(1, 20)) await add(n);
   expect(await admin.xlen(key)).toBe(20);
@@ -96,7 +96,7 @@ test("trims what it has read, so that XLEN is what it has not", async () => {
   await eventually(async () => entries.length === 21 && (await admin.xlen(key)) === 0);
 });
 
-test("keeps every field byte by byte, repeated names too", async () => {
+test("preserves binary field values and uses the last value of a repeated field", async () => {
   const { admin, key, start, entries } = await fixture();
   const bytes = Buffer.from(Array.from({ length: 256 }, (_, i) => i));
   await admin.xadd(key, "77-5", "body", bytes, "from", "r2", "from", "r3");
@@ -107,7 +107,7 @@ test("keeps every field byte by byte, repeated names too", async () => {
   expect(entries[0]!.fields.get("from")?.toString()).toBe("r3");
 });
 
-test("goes on after its connection was killed, again and again, and repeats nothing", async () => {
+test("resumes without duplicates each time its connection is killed", async () => {
   const { add, admin, blocking, name, start, texts, entries } = await fixture();
   start();
   for (let round = 0; round < 5; round++) {
@@ -121,7 +121,7 @@ test("goes on after its connection was killed, again and again, and repeats noth
   expect(texts()).toEqual(numbers(1, 20));
 });
 
-test("goes on after every connection was killed", async () => {
+test("resumes after all connections are killed", async () => {
   const { url } = await startRedis();
   const { add, admin, start, entries, texts, commands, key } = await fixture(url);
   start();
@@ -136,7 +136,7 @@ test("goes on after every connection was killed", async () => {
   expect(texts()).toEqual(numbers(1, 3));
 });
 
-test("goes on behind a Redis that was restarted empty and whose clock is behind", async () => {
+test("resumes after Redis restarts empty with lower entry IDs", async () => {
   const first = await startRedis();
   const { add, admin, start, texts, entries } = await fixture(first.url);
   start();
@@ -151,7 +151,7 @@ test("goes on behind a Redis that was restarted empty and whose clock is behind"
   expect(texts()).toEqual(["ahead", "behind"]);
 });
 
-test("goes on after Redis stood still for longer than a read may take", async () => {
+test("resumes after Redis is paused beyond the read deadline", async () => {
   const { url, pid } = await startRedis();
   const { add, admin, start, texts, entries } = await fixture(url);
   start();
@@ -167,7 +167,7 @@ test("goes on after Redis stood still for longer than a read may take", async ()
   expect(texts()).toEqual(numbers(1, 2));
 });
 
-test("close() while it waits returns promptly and delivers nothing later", async () => {
+test("delivers nothing after close()", async () => {
   const { add, admin, key, reader, start, entries } = await fixture();
   start();
   await add(1);
@@ -179,9 +179,9 @@ test("close() while it waits returns promptly and delivers nothing later", async
   expect(await admin.xlen(key)).toBe(1);
 });
 
-test("close() does not wait for the end of a blocking read, which takes a second", async () => {
+test("close() does not wait for a blocking read to time out", async () => {
   const closingMs: number[] = [];
-  // The quickest of some: the machine may be busy.
+  // Use the fastest of several rounds, since the machine may be busy.
   for (let round = 0; round < 5; round++) {
     const { admin, name, reader, start } = await fixture();
     start();
@@ -193,14 +193,14 @@ test("close() does not wait for the end of a blocking read, which takes a second
   expect(Math.min(...closingMs)).toBeLessThan(500);
 });
 
-test("close() before start is no error", async () => {
+test("close() before start() disconnects without an error", async () => {
   const { reader, blocking } = await fixture();
   await reader.close();
   await eventually(() => blocking.status === "end");
   expect(blocking.status).toBe("end");
 });
 
-test("close() while Redis is away returns promptly", async () => {
+test("close() returns promptly while Redis is down", async () => {
   const { url, pid, exited } = await startRedis();
   const { reader, start, blocking } = await fixture(url);
   start();
@@ -212,7 +212,7 @@ test("close() while Redis is away returns promptly", async () => {
   expect(performance.now() - beforeMs).toBeLessThan(BOUNDED_MS);
 });
 
-test("stops between two entries of one read when it is closed there", async () => {
+test("stops mid-batch when closed from the entry handler", async () => {
   const { add, open, blocking } = await fixture();
   for (const n of numbers(1, 5)) await add(n);
   const seen: string[] = [];
@@ -226,7 +226,7 @@ test("stops between two entries of one read when it is closed there", async () =
   expect(seen).toEqual(numbers(1, 2));
 });
 
-test("trims an entry with the largest sequence number, too", async () => {
+test("trims an entry with the maximum sequence number", async () => {
   const { add, admin, key, start, entries } = await fixture();
   await add(1, "5-18446744073709551615");
   start();

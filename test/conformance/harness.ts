@@ -1,5 +1,5 @@
 /**
- * What the conformance suite needs of a transport, and the robots it puts on it.
+ * The harness that each transport provides to the conformance suite, and shared helpers.
  *
  * @module
  */
@@ -7,48 +7,51 @@ import { type RobotId, robotId } from "../../robots/engine/ids.ts";
 import type { DatagramTransport } from "../../robots/transport/datagrams/datagram_transport.ts";
 import type { LossReason, MessageSource, Transport } from "../../robots/transport/transport.ts";
 
-/** One medium, fresh for each test. */
-export interface Bench {
-  /** A transport for `id`, not started. Each call begins a new life of that robot. */
+/** A network of transports, created fresh for each test. */
+export interface Harness {
+  /** Creates an unstarted transport for `id`. Calling it again simulates a restart. */
   transport(id: RobotId): Promise<Transport>;
   /**
-   * Whether everything sent arrives once and in order, also at a later life, as long as inboxes have room.
+   * Whether messages arrive exactly once and in order, even across restarts, unless an inbox is
+   * full.
    */
   readonly lossless: boolean;
-  /** Most messages of 16 bytes that may wait in an inbox nobody reads; more than 1,000. */
+  /**
+   * Maximum number of 16-byte messages queued for a robot that is not reading. Must exceed 1,000.
+   */
   readonly unreadMessagesMax: number;
   dispose(): Promise<void>;
 }
 
-/** For media of datagrams: four MiB of messages with their lengths, and what is on its way. */
+/** `unreadMessagesMax` for datagram transports: a 4 MiB send queue plus the messages in flight. */
 export const UNREAD_DATAGRAMS_MAX = 260_000;
 
-/** Tells a new transport over datagrams where the other robots are, and them where it is. */
-export function introduce(transport: DatagramTransport, opened: DatagramTransport[]): void {
+/** Exchanges addresses between a new datagram transport and all existing ones. */
+export function exchangeAddresses(transport: DatagramTransport, opened: DatagramTransport[]): void {
   for (const other of opened) {
     if (other.self === transport.self) continue;
-    other.learn(transport.self, transport.address);
-    transport.learn(other.self, other.address);
+    other.setAddress(transport.self, transport.address);
+    transport.setAddress(other.self, other.address);
   }
   opened.push(transport);
 }
 
-/** A robot that only listens. */
+/** A started transport that records the messages it receives. */
 export interface Listener {
   readonly id: RobotId;
   readonly transport: Transport;
   readonly received: Uint8Array[];
   readonly sources: MessageSource[];
-  /** The texts of `received`. */
+  /** Returns the received messages as strings. */
   readonly texts: () => string[];
-  /** Losses it was told of: all, or those for one reason. */
+  /** Returns the number of reported losses, optionally filtered by reason. */
   readonly lost: (reason?: LossReason) => number;
 }
 
-/** Starts a life of the robot `name`. */
-export async function join(bench: Bench, name: string): Promise<Listener> {
+/** Starts a new transport for the robot `name`. */
+export async function join(harness: Harness, name: string): Promise<Listener> {
   const id = robotId(name);
-  const transport = await bench.transport(id);
+  const transport = await harness.transport(id);
   const received: Uint8Array[] = [];
   const sources: MessageSource[] = [];
   const losses = new Map<LossReason, number>();
@@ -58,7 +61,7 @@ export async function join(bench: Bench, name: string): Promise<Listener> {
       sources.push(source);
     },
     malformed(_evidence, reason) {
-      throw new Error(`nobody sent anything malformed: ${reason}`);
+      throw new Error(`unexpected malformed message: ${reason}`);
     },
     lost(_to, count, reason) {
       losses.set(reason, (losses.get(reason) ?? 0) + count);
@@ -72,30 +75,34 @@ export async function join(bench: Bench, name: string): Promise<Listener> {
   return { id, transport, received, sources, texts, lost };
 }
 
-/** The last message to a robot on a medium that may lose: sent until it arrives. */
+/** End-of-test marker for lossy transports, resent until it arrives. */
 export const MARKER = "the last one";
 
 /**
- * What must have arrived after `sent`, given what did: just that, in order, on a lossless medium;
- * elsewhere any of it, as often as the medium liked.
+ * Returns the messages a test should expect: exactly `sent` on a lossless transport, or otherwise
+ * every received message that was actually sent.
  */
-export function due(bench: Bench, sent: readonly string[], got: readonly string[]): string[] {
-  if (bench.lossless) return [...sent];
+export function expectedMessages(
+  harness: Harness,
+  sent: readonly string[],
+  received: readonly string[],
+): string[] {
+  if (harness.lossless) return [...sent];
   const possible = new Set([...sent, MARKER]);
-  return got.filter((text) => possible.has(text));
+  return received.filter((text) => possible.has(text));
 }
 
-/** `text` as a message. */
+/** Encodes `text` as a message. */
 export function message(text: string): Uint8Array {
   return new TextEncoder().encode(text);
 }
 
-/** `count` different messages of 16 bytes. */
-export function numbered(prefix: string, count: number): string[] {
+/** Returns `count` distinct 16-byte strings. */
+export function numberedTexts(prefix: string, count: number): string[] {
   return Array.from({ length: count }, (_, i) => `${prefix}${i}`.padEnd(16, "."));
 }
 
-/** Sends each text as a message, without waiting in between. */
+/** Sends all strings as concurrent messages. */
 export async function sendAll(
   from: Listener,
   to: RobotId,

@@ -1,7 +1,4 @@
-/**
- * Goal: what a node has written is there in its next life, wherever it lives: whole values as a whole,
- * logs line by line, and of what was being written when it died nothing or all.
- */
+/** Tests that the memory and file disks preserve a node's records across restarts. */
 import { mkdirSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it, vi } from "vitest";
@@ -15,14 +12,14 @@ import type { Disk } from "../../../robots/storage/disk_contract.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 import { INIT, readyNode, startNode } from "../node/fixture.ts";
 
-/** A disk and how the next life finds it. */
-type Generations = () => () => Disk;
+/** Creates empty storage and returns a function that opens it, as a restarted node would. */
+type StorageFactory = () => () => Disk;
 
-const inMemory: Generations = () => {
+const inMemory: StorageFactory = () => {
   const disk = new MemoryDisk();
   return () => disk;
 };
-const inFiles: Generations = () => {
+const inFiles: StorageFactory = () => {
   const directory = join(tempDirectory(), "n1", "disk");
   return () => new FileDisk(directory);
 };
@@ -30,20 +27,20 @@ const inFiles: Generations = () => {
 describe.each([
   ["memory", inMemory],
   ["files", inFiles],
-])("a disk in %s", (_, generations) => {
-  it("has nothing that nobody has written", () => {
-    const disk = generations()();
+])("Disk backed by %s", (_, createStorage) => {
+  it("returns no records for an unused name", () => {
+    const disk = createStorage()();
     expect([[...disk.records("a")], [...disk.texts("a")]]).toEqual([[], []]);
   });
 
-  it("keeps records in order, over lives, and after a new beginning", () => {
-    const live = generations();
-    const first = live();
+  it("keeps records in order across restarts and rewrites", () => {
+    const open = createStorage();
+    const first = open();
     first.append("log", "1", "é\n\0", "");
     first.append("log");
     first.append("log", Uint8Array.of(0xff), "4");
     first.write("other", ["5"]);
-    const second = live();
+    const second = open();
     expect(Array.from(second.records("log"), (record) => [...record])).toEqual([
       [49],
       [0xc3, 0xa9, 10, 0],
@@ -52,27 +49,30 @@ describe.each([
       [52],
     ]);
     second.append("log", "6");
-    expect([...live().texts("log")]).toEqual(["1", "é\n\0", "", "\ufffd", "4", "6"]);
+    expect([...open().texts("log")]).toEqual(["1", "é\n\0", "", "\ufffd", "4", "6"]);
     second.write("log", ["7", "8"]);
     second.append("log", "9");
-    expect([[...live().texts("log")], [...live().texts("other")]]).toEqual([
+    expect([[...open().texts("log")], [...open().texts("other")]]).toEqual([
       ["7", "8", "9"],
       ["5"],
     ]);
   });
 
-  it.each(["", "..", "a/b", "A", ".a", "a.new", "a\n", "a".repeat(65)])("refuses %j", (name) => {
-    const disk = generations()();
-    const message = "cannot use the disk because a name must be 1 to 64 of a-z, 0-9, _ and -";
-    expect(() => [...disk.records(name)]).toThrow(message);
-    expect(() => [...disk.texts(name)]).toThrow(message);
-    expect(() => disk.write(name, [])).toThrow(message);
-    expect(() => disk.append(name, "")).toThrow(message);
-  });
+  it.each(["", "..", "a/b", "A", ".a", "a.new", "a\n", "a".repeat(65)])(
+    "rejects the name %j",
+    (name) => {
+      const disk = createStorage()();
+      const message = "file name must be 1 to 64 characters from a-z, 0-9, _ and -";
+      expect(() => [...disk.records(name)]).toThrow(message);
+      expect(() => [...disk.texts(name)]).toThrow(message);
+      expect(() => disk.write(name, [])).toThrow(message);
+      expect(() => disk.append(name, "")).toThrow(message);
+    },
+  );
 });
 
-describe("a disk in files", () => {
-  it("makes its folder when it is needed, for nobody else", () => {
+describe("FileDisk", () => {
+  it("creates an owner-only directory on the first write", () => {
     const directory = join(tempDirectory(), "disk");
     const disk = new FileDisk(directory);
     expect([...disk.texts("a")]).toEqual([]);
@@ -82,61 +82,59 @@ describe("a disk in files", () => {
     expect(readdirSync(directory)).toEqual(["a"]);
   });
 
-  it("says so when it cannot read", () => {
+  it("throws if a file cannot be read", () => {
     const directory = tempDirectory();
     mkdirSync(join(directory, "a"));
     expect(() => [...new FileDisk(directory).records("a")]).toThrow("EISDIR");
   });
 });
 
-function note(node: Node): void {
-  node.disk.append("lives", node.id);
+function recordStart(node: Node): void {
+  node.disk.append("starts", node.id);
 }
 
-/** Answers with the number of its life. */
-const GENERATIONS = `export default (node) => {
-  node.disk.append("lives", "one more");
-  node.on("ask", () => ({ type: "told", life: [...node.disk.texts("lives")].length }));
+/** A node program that responds with the number of times it has started. */
+const START_COUNTER = `export default (node) => {
+  node.disk.append("starts", "one more");
+  node.on("count", () => ({ type: "count_ok", generation: [...node.disk.texts("starts")].length }));
 };`;
 
 describe("node.disk", () => {
-  it("ends with the node when it is given none", () => {
+  it("loses its data on restart if no storage is configured", () => {
     for (let generation = 0; generation < 2; generation++) {
-      expect([...readyNode(note).node.disk.texts("lives")]).toEqual(["n1"]);
+      expect([...readyNode(recordStart).node.disk.texts("starts")]).toEqual(["n1"]);
     }
   });
 
-  it("is the folder that the environment names, on stdin and stdout", async () => {
+  it("uses the HEARSAY_DISK directory in a stdio node", async () => {
     const directory = join(tempDirectory(), "disk");
     vi.stubEnv(DISK_VARIABLE, directory);
     for (let generation = 1; generation <= 2; generation++) {
-      const node = startNode(GENERATIONS);
-      node.tell(INIT);
-      node.tell({ type: "ask", msg_id: 2 });
+      const node = startNode(START_COUNTER);
+      node.send(INIT);
+      node.send({ type: "count", msg_id: 2 });
       node.child.stdin.end();
       expect(await node.closed).toBe(0);
-      expect(node.bodies()[1]).toMatchObject({ type: "told", generation });
+      expect(node.bodies()[1]).toMatchObject({ type: "count_ok", generation });
     }
     vi.unstubAllEnvs();
-    expect([...new FileDisk(directory).texts("lives")]).toEqual(["one more", "one more"]);
+    expect([...new FileDisk(directory).texts("starts")]).toEqual(["one more", "one more"]);
   });
 
-  it("ends the node with one line when it cannot be written", async () => {
+  it("exits with a one-line error if the directory is not writable", async () => {
     const file = join(tempDirectory(), "file");
     writeFileSync(file, "");
     vi.stubEnv(DISK_VARIABLE, join(file, "disk"));
-    const node = startNode(GENERATIONS);
+    const node = startNode(START_COUNTER);
     vi.unstubAllEnvs();
-    node.tell(INIT);
+    node.send(INIT);
     expect(await node.closed).toBe(1);
     const lines = node.stderr().trimEnd().split("\n");
-    expect(lines.at(-1)).toMatch(
-      /cannot (read|write) .* because the folder of HEARSAY_DISK must be/,
-    );
+    expect(lines.at(-1)).toMatch(/cannot (read|write) .* \(HEARSAY_DISK must be/);
     expect(lines.filter((line) => line.startsWith("    at "))).toEqual([]);
   });
 
-  it("outlives kills in virtual time, each node has its own, and each run begins anew", async () => {
+  it("survives simulated kills and is separate for each node and run", async () => {
     const plan = {
       ...DEFAULT_PLAN,
       workload: "echo" as const,
@@ -150,8 +148,8 @@ describe("node.disk", () => {
       await testInVirtualTime({
         plan,
         program(node) {
-          node.disk.append("lives", node.id);
-          node.log([...node.disk.texts("lives")].join());
+          node.disk.append("starts", node.id);
+          node.log([...node.disk.texts("starts")].join());
         },
         log: (_, line) => logged.push(line),
       });

@@ -1,12 +1,13 @@
 /**
- * Timers of this machine that end with their owner: nothing of them may keep the process alive.
+ * A group of timers that can be canceled together, so that none keeps the process alive after
+ * close.
  *
  * @module
  */
-import type { Cancel } from "../engine/surroundings.ts";
+import type { Cancel } from "../engine/environment.ts";
 import { REAL_TIME } from "../platform/clock.ts";
 
-export class OwnTimers {
+export class TimerGroup {
   readonly #running = new Set<Cancel>();
 
   readonly after = (delayMs: number, action: () => void): Cancel => {
@@ -22,7 +23,7 @@ export class OwnTimers {
     return cancelOnce;
   };
 
-  end(): void {
+  cancelAll(): void {
     for (const cancel of this.#running) cancel();
   }
 }

@@ -1,9 +1,9 @@
 /**
- * What members tell each other with every probe: their time, and digests of what they hold and whom they know. So
- * a difference is noticed without an exchange.
+ * The payload piggybacked on every probe: the sender's clock and digests of its state and member
+ * list. It lets peers detect divergence without an anti-entropy round.
  *
  * ```text
- * note   time of the mesh, its age, skew of the wall clock, digest of the state, roster, attachment
+ * payload   mesh time, clock age, wall clock skew, state digest, roster hash, attachment
  * ```
  *
  * @module
@@ -12,21 +12,21 @@ import { ByteReader, ByteWriter } from "../crdt/bytes.ts";
 import { readDigest, type StateDigest, writeDigest } from "../reconcile/state_digest.ts";
 import type { MeshTime } from "./mesh_clock.ts";
 
-export interface ProbeNote {
+export interface ProbePayload {
   readonly time: MeshTime;
   readonly digest: StateDigest;
-  /** {@linkcode Membership.roster} */
+  /** Hash of the sender's member list; see {@linkcode Membership.roster}. */
   readonly roster: number;
   readonly attachment?: Uint8Array | undefined;
 }
 
-/** What a program above the mesh adds to each probe and its answer. */
+/** Hooks for sending and receiving application data on pings and acks. */
 export interface Attachments {
   readonly attachment?: () => Uint8Array | undefined;
-  readonly attached?: (from: string, attachment: Uint8Array) => void;
+  readonly onAttachment?: (from: string, attachment: Uint8Array) => void;
 }
 
-export function encodeNote({ time, digest, roster, attachment }: ProbeNote): Uint8Array {
+export function encodeProbePayload({ time, digest, roster, attachment }: ProbePayload): Uint8Array {
   const [nowMs, ageMs, skewMs] = [time.nowMs, time.ageMs, time.skewMs].map(Math.trunc);
   const writer = new ByteWriter().number(nowMs!).number(ageMs!).number(zigzag(skewMs!));
   writeDigest(writer, digest).fixed(roster);
@@ -34,8 +34,8 @@ export function encodeNote({ time, digest, roster, attachment }: ProbeNote): Uin
   return writer.finish();
 }
 
-/** `undefined` for anything else. */
-export function decodeNote(bytes: Uint8Array): ProbeNote | undefined {
+/** Decodes a probe payload, or returns `undefined` if it is malformed. */
+export function decodeProbePayload(bytes: Uint8Array): ProbePayload | undefined {
   const reader = new ByteReader(bytes);
   const time = {
     nowMs: reader.number(),
@@ -43,9 +43,9 @@ export function decodeNote(bytes: Uint8Array): ProbeNote | undefined {
     skewMs: unzigzag(reader.number()),
   };
   const [digest, roster] = [readDigest(reader), reader.fixed()];
-  const attachment = reader.left > 0 ? reader.raw(reader.left) : undefined;
-  const note = { time, digest, roster, attachment };
-  return reader.end ? note : undefined;
+  const attachment = reader.remaining > 0 ? reader.raw(reader.remaining) : undefined;
+  const payload = { time, digest, roster, attachment };
+  return reader.end ? payload : undefined;
 }
 
 function zigzag(value: number): number {

@@ -1,6 +1,6 @@
 /**
- * Goal: what was flushed is there in the next life, in order, whatever happened to the one before; what was
- * not is there up to some record or not at all; and damage never passes for a journal.
+ * Tests journal recovery: flushed records survive in order, unflushed records survive only as a
+ * prefix, and corruption is detected.
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
@@ -28,32 +28,32 @@ function add(journal: Journal, ...texts: readonly string[]): void {
   for (const text of texts) journal.append(Buffer.from(text));
 }
 
-/** What the next life reads. It goes on, and the one after it reads that, too. */
-async function nextGenerations(open: Open, directory: string): Promise<string[]> {
+/** Reopens the journal and returns its records, then checks that it still accepts appends. */
+async function recover(open: Open, directory: string): Promise<string[]> {
   const next = await open(directory);
   const texts = textsOf(next);
-  add(next, "and on");
+  add(next, "appended");
   await next.flush();
   await next.close();
   const last = await open(directory);
-  expect(textsOf(last)).toEqual([...texts, "and on"]);
+  expect(textsOf(last)).toEqual([...texts, "appended"]);
   await last.close();
   return texts;
 }
 
-describe.each(Object.entries(JOURNALS))("a journal: %s", (_kind, open) => {
-  it("gives the next life all that was flushed, in order, whatever its size", async () => {
-    const directory = join(tempDirectory(), "of", "its own");
+describe.each(Object.entries(JOURNALS))("Journal (%s)", (_kind, open) => {
+  it("restores flushed records of any size in order", async () => {
+    const directory = join(tempDirectory(), "nested", "data");
     const journal = await open(directory);
     expect(textsOf(journal)).toEqual([]);
     const texts = ["", "é\n\0", "x".repeat(3_000_000), ...Array.from({ length: 300 }, String)];
     add(journal, ...texts);
     await journal.flush();
     await journal.close();
-    expect(await nextGenerations(open, directory)).toEqual(texts);
+    expect(await recover(open, directory)).toEqual(texts);
   });
 
-  it("replaces all by a snapshot, and what is appended meanwhile comes after it", async () => {
+  it("replaces records with a snapshot and keeps concurrent appends after it", async () => {
     const directory = tempDirectory();
     const journal = await open(directory);
     add(journal, "1", "2");
@@ -67,21 +67,21 @@ describe.each(Object.entries(JOURNALS))("a journal: %s", (_kind, open) => {
     add(journal, "later");
     await journal.flush();
     await journal.close();
-    expect(await nextGenerations(open, directory)).toEqual(["1 and 2", ...meanwhile, "later"]);
+    expect(await recover(open, directory)).toEqual(["1 and 2", ...meanwhile, "later"]);
   });
 });
 
-it("a buffered journal loses what was not flushed", async () => {
+it("a buffered journal loses unflushed records on restart", async () => {
   const open = JOURNALS["buffered memory"]!;
   const directory = tempDirectory();
   const journal = await open(directory);
   add(journal, "1");
   await journal.flush();
   add(journal, "2");
-  expect(await nextGenerations(open, directory)).toEqual(["1"]);
+  expect(await recover(open, directory)).toEqual(["1"]);
 });
 
-/** The bytes of a journal after each of three flushes, and what it then held. */
+/** Writes a journal with three flushes and returns its bytes and frame boundaries. */
 async function threeFlushes(): Promise<{ bytes: Buffer; ends: number[] }> {
   const directory = tempDirectory();
   const journal = await openJournal(directory);
@@ -96,9 +96,9 @@ async function threeFlushes(): Promise<{ bytes: Buffer; ends: number[] }> {
   return { bytes: readFileSync(path), ends };
 }
 
-const HELD = [[], ["a"], ["a", "bc"], ["a", "bc", "", "d"]];
+const RECORDS_BY_FLUSH = [[], ["a"], ["a", "bc"], ["a", "bc", "", "d"]];
 
-/** A folder whose journal has these bytes. */
+/** Creates a directory whose journal file contains `bytes`. */
 function directoryOf(bytes: Uint8Array): string {
   const directory = join(tempDirectory(), "journal");
   mkdirSync(directory);
@@ -106,39 +106,39 @@ function directoryOf(bytes: Uint8Array): string {
   return directory;
 }
 
-describe.each(Object.entries(FILE_JOURNALS))("a journal as a file: %s", (kind, open) => {
-  it("loses only what was being written when its process died, at every byte", async () => {
+describe.each(Object.entries(FILE_JOURNALS))("journal file recovery (%s)", (kind, open) => {
+  it("loses only the incomplete frame when truncated at any byte", async () => {
     const { bytes, ends } = await threeFlushes();
     for (let length = ends[0]!; length <= bytes.length; length++) {
-      const whole = ends.findLastIndex((end) => end <= length);
-      expect(await nextGenerations(open, directoryOf(bytes.subarray(0, length)))).toEqual(
-        HELD[whole],
+      const completeFrames = ends.findLastIndex((end) => end <= length);
+      expect(await recover(open, directoryOf(bytes.subarray(0, length)))).toEqual(
+        RECORDS_BY_FLUSH[completeFrames],
       );
     }
   });
 
-  it("does not take for damage a torn record that holds a journal", async () => {
+  it("does not report corruption for a torn record that itself contains a journal", async () => {
     const directory = tempDirectory();
     const journal = await openJournal(directory);
     journal.append((await threeFlushes()).bytes);
     await journal.close();
     const torn = readFileSync(join(directory, "journal")).subarray(0, -TRAILER_BYTES - 1);
-    expect(await nextGenerations(open, directoryOf(torn))).toEqual([]);
+    expect(await recover(open, directoryOf(torn))).toEqual([]);
   });
 
-  it("has all that its process said was there, after each kill -9", async () => {
+  it("keeps every acknowledged record after kill -9", async () => {
     const directory = tempDirectory();
     for (let generation = 0; generation < runs(5, 200); generation++) {
-      const { child, said } = startWriter(kind, directory);
+      const { child, flushed } = startWriter(kind, directory);
       const enough = 1 + ((7 * generation) % 40);
-      await eventually(() => said().length > enough);
+      await eventually(() => flushed().length > enough);
       child.kill("SIGKILL");
       await once(child, "close");
       const journal = await open(directory);
       const numbers = textsOf(journal).map(Number);
       await journal.close();
       expect(numbers).toEqual(numbers.map((_, i) => numbers[0]! + i));
-      expect(numbers.at(-1)).toBeGreaterThanOrEqual(said().at(-1)!);
+      expect(numbers.at(-1)).toBeGreaterThanOrEqual(flushed().at(-1)!);
     }
   });
 
@@ -157,16 +157,16 @@ describe.each(Object.entries(FILE_JOURNALS))("a journal as a file: %s", (kind, o
       const bytes = readFileSync(join(source, "journal"));
       if (step !== "close") await journal.close();
       for (let bit = 0; bit < 8 * bytes.length; bit += 7) {
-        const damaged = Buffer.from(bytes);
-        damaged[bit >> 3]! ^= 1 << (bit & 7);
-        const directory = directoryOf(damaged);
+        const corrupted = Buffer.from(bytes);
+        corrupted[bit >> 3]! ^= 1 << (bit & 7);
+        const directory = directoryOf(corrupted);
         if (bit >= 8 * (bytes.length - TRAILER_BYTES))
-          expect(await nextGenerations(open, directory)).toEqual(["a", "bc"]);
+          expect(await recover(open, directory)).toEqual(["a", "bc"]);
         else {
-          await expect(nextGenerations(open, directory)).rejects.toThrow(
-            /it (is damaged|must be a journal)/,
+          await expect(recover(open, directory)).rejects.toThrow(
+            /corrupt at byte|not a journal file/,
           );
-          expect(readFileSync(join(directory, "journal"))).toEqual(damaged);
+          expect(readFileSync(join(directory, "journal"))).toEqual(corrupted);
         }
       }
     },
@@ -176,40 +176,47 @@ describe.each(Object.entries(FILE_JOURNALS))("a journal as a file: %s", (kind, o
     const { bytes, ends } = await threeFlushes();
     for (let at = ends[2]!; at < ends[3]!; at++) {
       const torn = Buffer.from(bytes.subarray(0, ends[3])).fill(0, at);
-      expect(await nextGenerations(open, directoryOf(torn))).toEqual(HELD[2]);
+      expect(await recover(open, directoryOf(torn))).toEqual(RECORDS_BY_FLUSH[2]);
     }
   });
 
-  it.each(["", "hearsay", "a text that somebody needs"])("is not %j", async (text) => {
-    const directory = directoryOf(Buffer.from(text));
-    await expect(nextGenerations(open, directory)).rejects.toThrow("it must be a journal");
-    expect(readFileSync(join(directory, "journal"), "utf8")).toBe(text);
-  });
+  it.each(["", "hearsay", "unrelated user data"])(
+    "rejects and preserves a non-journal file containing %j",
+    async (text) => {
+      const directory = directoryOf(Buffer.from(text));
+      await expect(recover(open, directory)).rejects.toThrow("not a journal file");
+      expect(readFileSync(join(directory, "journal"), "utf8")).toBe(text);
+    },
+  );
 });
 
 describe("openJournal()", () => {
-  it("keeps others out", async () => {
+  it("uses owner-only permissions and rejects a locked or unusable directory", async () => {
     const directory = join(tempDirectory(), "a");
     const journal = await openJournal(directory);
     expect(statSync(directory).mode & 0o777).toBe(0o700);
     expect(statSync(join(directory, "journal")).mode & 0o777).toBe(0o600);
-    await expect(openJournal(directory)).rejects.toThrow(`cannot use ${directory} because`);
+    await expect(openJournal(directory)).rejects.toThrow(
+      `cannot lock ${directory}: already in use`,
+    );
     await journal.close();
     const file = join(directory, "journal");
-    await expect(openJournal(file)).rejects.toThrow("it must be a folder to write to");
+    await expect(openJournal(file)).rejects.toThrow("as a data directory");
   });
 
-  it("waits for no process that was killed", async () => {
+  it("acquires the lock after its holder is killed", async () => {
     const directory = tempDirectory();
-    const { child, said } = startWriter("file", directory);
-    await eventually(() => said().length > 0);
-    await expect(openJournal(directory)).rejects.toThrow(`cannot use ${directory} because`);
+    const { child, flushed } = startWriter("file", directory);
+    await eventually(() => flushed().length > 0);
+    await expect(openJournal(directory)).rejects.toThrow(
+      `cannot lock ${directory}: already in use`,
+    );
     child.kill("SIGKILL");
     await once(child, "close");
     await (await openJournal(directory)).close();
   });
 
-  it("gives a journal that makes one snapshot at a time and takes nothing once closed", async () => {
+  it("runs one snapshot at a time and rejects writes after close()", async () => {
     const directory = tempDirectory();
     const journal = await openJournal(directory);
     const first = journal.snapshot([Buffer.from("first")]);
@@ -218,22 +225,22 @@ describe("openJournal()", () => {
     await first;
     await journal.close();
     add(journal, "late");
-    await expect(journal.flush()).rejects.toThrow("it is closed");
-    await expect(journal.snapshot([Buffer.from("late")])).rejects.toThrow("it is closed");
-    expect(await nextGenerations(openJournal, directory)).toEqual(["first", "next"]);
+    await expect(journal.flush()).rejects.toThrow("the journal is closed");
+    await expect(journal.snapshot([Buffer.from("late")])).rejects.toThrow("the journal is closed");
+    expect(await recover(openJournal, directory)).toEqual(["first", "next"]);
   });
 });
 
-/** A process that counts in a journal. */
+/** Starts a child process that appends consecutive numbers to a journal. */
 function startWriter(
   kind: string,
   directory: string,
-): { child: ChildProcess; said: () => number[] } {
+): { child: ChildProcess; flushed: () => number[] } {
   const child = spawn(process.execPath, [WRITER, kind, directory], {
     stdio: ["ignore", "pipe", "inherit"],
   });
   onTestFinished(() => void child.kill("SIGKILL"));
   let text = "";
   child.stdout.on("data", (data: Buffer) => (text += data.toString()));
-  return { child, said: () => text.split("\n").slice(0, -1).map(Number) };
+  return { child, flushed: () => text.split("\n").slice(0, -1).map(Number) };
 }

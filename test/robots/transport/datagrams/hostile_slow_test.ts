@@ -1,13 +1,13 @@
 /**
- * Datagrams that nobody should send: with a key none is accepted, without one nothing breaks, and memory is
- * bounded in both.
+ * Tests malicious datagrams. With a key, none is accepted; without one, none crashes the node.
+ * Memory stays bounded in both cases.
  */
 import { describe, expect, test } from "vitest";
 import { ByteWriter } from "../../../../robots/crdt/bytes.ts";
 import { robotId } from "../../../../robots/engine/ids.ts";
 import { type Random, randomBelow, seededRandom } from "../../../../robots/engine/random.ts";
-import { garbled } from "../../../../robots/faults/damage.ts";
-import { NUMBERS_MAX } from "../../../../robots/transport/datagrams/seen_numbers.ts";
+import { randomize } from "../../../../robots/faults/corruption.ts";
+import { REPLAY_WINDOW_SIZE } from "../../../../robots/transport/datagrams/replay_window.ts";
 import {
   DATAGRAM_BYTES_MAX,
   PART,
@@ -15,42 +15,39 @@ import {
 } from "../../../../robots/transport/datagrams/segment.ts";
 import { ClusterKey } from "../../../../robots/transport/datagrams/seal.ts";
 import {
-  type Introduction,
-  openIntroduction,
-  sealIntroduction,
+  type Hello,
+  openHello,
+  sealHello,
   Session,
   tokenOf,
 } from "../../../../robots/transport/datagrams/session.ts";
-import { heapBytes, mutated } from "../../../support/hostile.ts";
+import { heapBytes, mutateDatagram } from "../../../support/hostile.ts";
 import { runs } from "../../../support/runs.ts";
-import { type Inhabitant, UdpWorld } from "../../../support/udp_world.ts";
+import { type UdpNode, UdpWorld } from "../../../support/udp_world.ts";
 
 const KEY = new Uint8Array(32).fill(7);
 const DATAGRAMS = runs(20_000, 1_000_000);
 
 /**
- * What an attack may fill: thousands of peers, each with messages whose rest never comes. Twice as many
- * datagrams take no more.
+ * Heap growth limit, allowing for thousands of peers with incomplete messages. It holds regardless
+ * of the number of datagrams.
  */
 const GROWTH_BYTES_MAX = 256 * 1024 * 1024;
 
-const NOISE = garbled(new Uint8Array(1100), seededRandom("noise"));
+const NOISE = randomize(new Uint8Array(1100), seededRandom("noise"));
 
-/** More than a part of a message can have. */
-const LONG_NOISE = garbled(new Uint8Array(30_000), seededRandom("noise"));
+/** Random bytes that exceed the maximum fragment size. */
+const LONG_NOISE = randomize(new Uint8Array(30_000), seededRandom("noise"));
 
-/** Names of one attacker: fewer than are remembered. */
+/** Number of IDs the attacker uses, below the peer limit. */
 const NAMES = 10;
 
-/** What two robots say to each other, both ways. */
-function recordedTalk(world: UdpWorld): [Inhabitant, Inhabitant, Uint8Array[]] {
+/** Exchanges messages between two nodes and records the datagrams in both directions. */
+function recordTraffic(world: UdpWorld): [UdpNode, UdpNode, Uint8Array[]] {
   const recorded: Uint8Array[] = [];
   world.sniff = (datagram) => void recorded.push(datagram);
-  const [a, b] = ["a", "b"].map((name) => world.join(name, { keys: [KEY] })) as [
-    Inhabitant,
-    Inhabitant,
-  ];
-  a.endpoint.greet("b");
+  const [a, b] = ["a", "b"].map((name) => world.join(name, { keys: [KEY] })) as [UdpNode, UdpNode];
+  a.endpoint.connect("b");
   for (let i = 0; i < 100; i++) {
     world.timers.advance(20);
     void a.endpoint.send(b.id, new Uint8Array(i * 100).fill(i));
@@ -61,59 +58,61 @@ function recordedTalk(world: UdpWorld): [Inhabitant, Inhabitant, Uint8Array[]] {
   return [a, b, recorded];
 }
 
-test("with a key none of many forged, damaged and replayed datagrams is accepted", () => {
+test("rejects all forged, corrupted and replayed datagrams when a key is set", () => {
   const world = new UdpWorld("7");
-  const [a, b, recorded] = recordedTalk(world);
-  const [received, met] = [b.received.length, b.met.length];
+  const [a, b, recorded] = recordTraffic(world);
+  const [received, met] = [b.received.length, b.peers.length];
   const random = seededRandom("hostile");
   const before = heapBytes();
   for (let i = 0; i < DATAGRAMS; i++) {
-    const datagram = mutated(recorded[randomBelow(random, recorded.length)]!, random);
+    const datagram = mutateDatagram(recorded[randomBelow(random, recorded.length)]!, random);
     b.endpoint.receive(datagram, `x${randomBelow(random, 10_000)}`);
     if (i % 1000 === 0) world.timers.advance(10);
   }
   expect(heapBytes() - before).toBeLessThan(GROWTH_BYTES_MAX);
   expect(b.received).toHaveLength(received);
-  expect(b.met).toHaveLength(met);
+  expect(b.peers).toHaveLength(met);
   void a.endpoint.send(b.id, Buffer.from("still there"));
   world.timers.advance(1000);
   expect(Buffer.from(b.received.at(-1)!.bytes).toString()).toBe("still there");
 });
 
 describe("without a key", () => {
-  /** Somebody who knows the protocol and does not keep to it. */
+  /** A peer that completes handshakes and then violates the protocol. */
   class Attacker {
     readonly #world: UdpWorld;
-    readonly #victim: Inhabitant;
+    readonly #victim: UdpNode;
     readonly #random: Random;
     readonly #key = new ClusterKey();
     #session: Session | undefined;
 
-    constructor(world: UdpWorld, victim: Inhabitant, random: Random) {
+    constructor(world: UdpWorld, victim: UdpNode, random: Random) {
       this.#world = world;
       this.#victim = victim;
       this.#random = random;
     }
 
-    /** Begins a session under some name. */
-    greet(): void {
+    /** Starts a session with a random ID. */
+    connect(): void {
       const random = this.#random;
-      const mine: Introduction = {
+      const local: Hello = {
         id: robotId(`x${randomBelow(random, 100_000)}`),
         generation: String(randomBelow(random, 3)),
         token: randomBelow(random, 2 ** 32),
         secret: new Uint8Array(16),
       };
       this.#world.sniff = (datagram) => {
-        if (tokenOf(datagram) !== mine.token) return;
-        const theirs = openIntroduction(this.#key, datagram, mine.secret);
-        if (theirs === undefined) return;
-        this.#session = new Session({ key: this.#key, mine, theirs, isGreeter: true });
+        if (tokenOf(datagram) !== local.token) return;
+        const remote = openHello(this.#key, datagram, local.secret);
+        if (remote === undefined) return;
+        this.#session = new Session({ key: this.#key, local, remote, isInitiator: true });
       };
-      this.#victim.endpoint.receive(sealIntroduction(this.#key, new Uint8Array(12), mine), mine.id);
+      this.#victim.endpoint.receive(sealHello(this.#key, new Uint8Array(12), local), local.id);
     }
 
-    /** A sealed datagram whose content has the right form and the wrong numbers, or no form. */
+    /**
+     * Sends a datagram with a valid checksum whose content has invalid fields or is random noise.
+     */
     attack(content = this.#content()): void {
       if (this.#session === undefined) return;
       const datagram = this.#session.seal(content);
@@ -134,47 +133,47 @@ describe("without a key", () => {
     }
   }
 
-  test("nothing that a peer makes up breaks a robot or fills its memory", () => {
+  test("survives malformed segments from many peers in bounded memory", () => {
     const world = new UdpWorld("7");
     const victim = world.join("v");
-    const friend = world.join("f");
-    friend.endpoint.greet("v");
+    const honestPeer = world.join("f");
+    honestPeer.endpoint.connect("v");
     world.timers.advance(100);
     const random = seededRandom("hostile");
     const attacker = new Attacker(world, victim, random);
     const before = heapBytes();
     for (let i = 0; i < DATAGRAMS; i++) {
-      // First so often that more names come than are remembered.
-      if (i % (i < 20_000 ? 4 : 100) === 0) attacker.greet();
+      // Connect often at first, to exceed the peer limit.
+      if (i % (i < 20_000 ? 4 : 100) === 0) attacker.connect();
       attacker.attack();
       if (i % 1000 === 0) world.timers.advance(10);
       victim.received.length = 0;
-      victim.met.length = 0;
+      victim.peers.length = 0;
     }
     expect(heapBytes() - before).toBeLessThan(GROWTH_BYTES_MAX);
     world.sniff = () => {};
-    void friend.endpoint.send(victim.id, Buffer.from("still there"));
+    void honestPeer.endpoint.send(victim.id, Buffer.from("still there"));
     world.timers.advance(1000);
     expect(Buffer.from(victim.received.at(-1)!.bytes).toString()).toBe("still there");
   });
 
-  test("messages whose rest never comes take little", () => {
+  test("bounds the memory used by incomplete messages", () => {
     const world = new UdpWorld("7");
     const victim = world.join("v");
     const attacker = new Attacker(world, victim, seededRandom("hostile"));
     const before = heapBytes();
     for (let name = 0; name < NAMES; name++) {
-      attacker.greet();
-      // The first number is missing, so all others are kept.
-      for (let seq = 1; seq < NUMBERS_MAX; seq++) {
+      attacker.connect();
+      // Skip sequence number 0, so that the window never advances past the later fragments.
+      for (let seq = 1; seq < REPLAY_WINDOW_SIZE; seq++) {
         const part = { kind: PART, index: 0, count: 2, content: LONG_NOISE } as const;
         const content = new ByteWriter().number(0);
         writeSegment(content, part, seq, 0);
         attacker.attack(content.finish());
       }
     }
-    expect(heapBytes() - before).toBeLessThan(NAMES * NUMBERS_MAX * 2 * DATAGRAM_BYTES_MAX);
-    // Until here it must not be garbage itself.
+    expect(heapBytes() - before).toBeLessThan(NAMES * REPLAY_WINDOW_SIZE * 2 * DATAGRAM_BYTES_MAX);
+    // Referencing the victim here also keeps it from being collected before the measurement.
     expect(victim.received).toEqual([]);
   });
 });

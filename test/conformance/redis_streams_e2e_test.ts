@@ -1,6 +1,4 @@
-/**
- * The conformance suite over Redis Streams, packed and unpacked.
- */
+/** Runs the conformance suite over Redis Streams, with and without message packing. */
 import { randomBytes } from "node:crypto";
 import type { Redis } from "ioredis";
 
@@ -8,14 +6,14 @@ import { close, connect, whenReady } from "../../robots/redis/connect.ts";
 import { runKeys } from "../../robots/redis/keys.ts";
 import { RedisStreamsTransport } from "../../robots/transport/redis/redis_streams.ts";
 import { freshRun, redisUrl } from "../support/redis.ts";
-import type { Bench } from "./bench.ts";
+import type { Harness } from "./harness.ts";
 import { transportConformance } from "./transport_conformance.ts";
 import { BOUNDED_MS } from "../support/eventually.ts";
 
-/** Entries that an inbox may hold here: more than a burst, quick to fill. */
+/** Inbox capacity: larger than a test burst, but quick to fill. */
 const INBOX_ENTRIES_MAX = 1100;
 
-/** Messages that share an entry when packed. */
+/** Maximum messages per entry when packing is enabled. */
 const ENTRY_MESSAGES_MAX = 64;
 
 for (const packing of [true, false]) {
@@ -28,7 +26,7 @@ for (const packing of [true, false]) {
       await whenReady(redis, BOUNDED_MS);
       return redis;
     };
-    const bench: Bench = {
+    const harness: Harness = {
       lossless: true,
       unreadMessagesMax: packing ? INBOX_ENTRIES_MAX * ENTRY_MESSAGES_MAX : INBOX_ENTRIES_MAX,
       async transport(self) {
@@ -45,6 +43,6 @@ for (const packing of [true, false]) {
         await Promise.all(clients.map(close));
       },
     };
-    return bench;
+    return harness;
   });
 }

@@ -1,6 +1,6 @@
 /**
- * Makes folders. The recursive mkdir of Node never returns where the system says that nothing of that
- * name can be, such as inside /proc.
+ * Recursive directory creation. Node's recursive `mkdir` hangs on file systems that report ENOENT
+ * for names that cannot be created, such as /proc.
  *
  * @module
  */
@@ -8,10 +8,10 @@ import { mkdirSync } from "node:fs";
 import { dirname } from "node:path";
 
 /**
- * Makes a folder and those above it, as far as nothing of that name is there.
+ * Creates a directory and any missing parents. Does nothing if the path exists.
  *
- * @param mode Of those that are made.
- * @throws what the system says when it cannot be.
+ * @param mode Permissions for newly created directories.
+ * @throws Error from node:fs if a directory cannot be created.
  */
 export function makeDirectories(path: string, mode?: number): void {
   try {
@@ -23,7 +23,7 @@ export function makeDirectories(path: string, mode?: number): void {
   }
 }
 
-/** Somebody else may be making the same one. */
+/** Creates one directory. Ignores EEXIST, since another process may create it concurrently. */
 function makeOne(path: string, mode: number | undefined): void {
   try {
     mkdirSync(path, mode);

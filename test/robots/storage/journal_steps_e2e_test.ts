@@ -1,6 +1,6 @@
 /**
- * Goal: a journal holds all that was flushed, at whichever step of its work the power fails; and of a disk that
- * fails whoever flushes hears, then and ever after.
+ * Tests that flushed records survive a crash at every I/O step, and that `flush()` reports disk
+ * failures.
  */
 import { AsyncLocalStorage } from "node:async_hooks";
 import { cpSync, existsSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
@@ -11,20 +11,20 @@ import { afterEach, describe, expect, it, vi } from "vitest";
 import { type Journal, openJournal } from "../../../robots/storage/journal.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 
-/** Does a step of the disk, or a share of it where that is possible. */
-type Act = (share: number) => Promise<unknown>;
+/** Performs one disk operation, or the given fraction of it for writes. */
+type DiskOperation = (fraction: number) => Promise<unknown>;
 
-/** Replaces all steps of those who run in its context. */
-const power = new AsyncLocalStorage<(act: Act) => Promise<unknown>>();
+/** Intercepts every disk operation made in its async context. */
+const interceptor = new AsyncLocalStorage<(operation: DiskOperation) => Promise<unknown>>();
 
-/** All open files and folders, and how much of a file is synced. */
+/** Open file and directory handles, with the number of bytes synced for each file. */
 const opened: { readonly file: FileHandle; synced?: number }[] = [];
 
-/** Undoes a rename that is not synced. */
+/** Reverts the last rename if it has not been synced. */
 let undoRename = (): void => {};
 
-function step(act: Act): Promise<unknown> {
-  return power.getStore()?.(act) ?? act(1);
+function step(operation: DiskOperation): Promise<unknown> {
+  return interceptor.getStore()?.(operation) ?? operation(1);
 }
 
 vi.mock("node:fs/promises", async (importReal) => {
@@ -50,7 +50,7 @@ vi.mock("node:fs/promises", async (importReal) => {
       return Object.assign(file, {
         sync: () => step(async () => void (undoRename = () => {})),
         appendFile: (bytes: Uint8Array) =>
-          step((share) => append(bytes.subarray(0, share * bytes.length))),
+          step((fraction) => append(bytes.subarray(0, fraction * bytes.length))),
         datasync: () =>
           step(async () => {
             const { size } = await file.stat();
@@ -70,7 +70,7 @@ function add(journal: Journal, number: number): void {
   journal.append(Buffer.from(String(number)));
 }
 
-/** What a copy of the folder holds: this process may still have the folder itself. */
+/** Reads the journal from a copy of the directory, because the original may still be locked. */
 async function numbersIn(directory: string): Promise<number[]> {
   const copy = join(tempDirectory(), "copy");
   cpSync(directory, copy, { recursive: true, filter: (path) => !path.endsWith(".lock") });
@@ -80,8 +80,8 @@ async function numbersIn(directory: string): Promise<number[]> {
   return numbers;
 }
 
-/** Appends numbers, with a snapshot in between; tells which are on the disk. */
-async function work(directory: string, flushed: (last: number) => void): Promise<void> {
+/** Appends numbers with a snapshot in between, reporting each number once it is flushed. */
+async function runWorkload(directory: string, flushed: (last: number) => void): Promise<void> {
   const journal = await openJournal(directory);
   const append = async (number: number): Promise<void> => {
     add(journal, number);
@@ -97,28 +97,32 @@ async function work(directory: string, flushed: (last: number) => void): Promise
   await journal.close();
 }
 
-/** Works until the disk stops for ever, after so many steps and in the middle of the next one. */
-async function workFor(
+/**
+ * Runs the workload until the disk halts, halfway through the operation after the first `steps`.
+ */
+async function runUntilHalt(
   steps: number,
   directory: string,
 ): Promise<{ flushed: number; isDone: boolean }> {
   const { promise: stopped, resolve: stop } = Promise.withResolvers<void>();
-  const underWay: Promise<unknown>[] = [];
+  const inFlight: Promise<unknown>[] = [];
   let left = steps;
   let flushed = 0;
-  const limited = (act: Act): Promise<unknown> => {
+  const limited = (operation: DiskOperation): Promise<unknown> => {
     left -= 1;
-    if (left >= -1) underWay.push(act(left >= 0 ? 1 : 0.5));
-    if (left >= 0) return underWay.at(-1)!;
-    if (left === -1) void Promise.all(underWay).then(() => stop());
+    if (left >= -1) inFlight.push(operation(left >= 0 ? 1 : 0.5));
+    if (left >= 0) return inFlight.at(-1)!;
+    if (left === -1) void Promise.all(inFlight).then(() => stop());
     return new Promise(() => {});
   };
-  const working = power.run(limited, () => work(directory, (last) => (flushed = last)));
+  const working = interceptor.run(limited, () =>
+    runWorkload(directory, (last) => (flushed = last)),
+  );
   await Promise.race([working, stopped]);
   return { flushed, isDone: left >= 0 };
 }
 
-async function forgetUnsynced(): Promise<void> {
+async function discardUnsynced(): Promise<void> {
   for (const { file, synced } of opened)
     if (file.fd >= 0 && synced !== undefined) await file.truncate(synced);
   undoRename();
@@ -126,46 +130,46 @@ async function forgetUnsynced(): Promise<void> {
 }
 
 it.each([
-  ["a process ends", async () => {}],
-  ["the power fails", forgetUnsynced],
-])("a journal holds what was flushed when %s, at every step", async (_, forget) => {
+  ["a process crash", async () => {}],
+  ["a power failure", discardUnsynced],
+])("flushed records survive %s at every I/O step", async (_, crash) => {
   for (let steps = 0, isDone = false; !isDone; steps++) {
     const directory = tempDirectory();
-    const worked = await workFor(steps, directory);
-    await forget();
+    const result = await runUntilHalt(steps, directory);
+    await crash();
     const numbers = await numbersIn(directory);
     expect(numbers).toEqual(numbers.map((__, i) => numbers[0]! + i));
     expect([undefined, 1, 2]).toContain(numbers[0]);
-    expect(numbers.at(-1) ?? 0).toBeGreaterThanOrEqual(worked.flushed);
-    ({ isDone } = worked);
+    expect(numbers.at(-1) ?? 0).toBeGreaterThanOrEqual(result.flushed);
+    ({ isDone } = result);
   }
 });
 
-describe("a disk that fails", () => {
+describe("a journal on a failing disk", () => {
   it.each([
-    ["is full", 0, 0.5],
-    ["cannot flush", 1, 1],
-  ])("once, as it %s, is heard of for ever", async (_, good, share) => {
+    ["partial write", 0, 0.5],
+    ["failed fsync", 1, 1],
+  ])("rejects all later flushes after a single %s", async (_, successes, fraction) => {
     const directory = tempDirectory();
     const journal = await openJournal(directory);
     add(journal, 1);
     await journal.flush();
-    failAfter(good, share);
+    failAfter(successes, fraction);
     add(journal, 2);
-    await expect(journal.flush()).rejects.toThrow("the disk fails");
+    await expect(journal.flush()).rejects.toThrow("simulated disk failure");
     add(journal, 3);
-    await expect(journal.flush()).rejects.toThrow("the disk fails");
+    await expect(journal.flush()).rejects.toThrow("simulated disk failure");
     expect((await numbersIn(directory)).slice(0, 1)).toEqual([1]);
-    await expect(journal.close()).rejects.toThrow("the disk fails");
+    await expect(journal.close()).rejects.toThrow("simulated disk failure");
   });
 
-  it("during a snapshot leaves the journal as it was", async () => {
+  it("keeps its records if a snapshot fails", async () => {
     const directory = tempDirectory();
     const journal = await openJournal(directory);
     add(journal, 1);
     await journal.flush();
     failAfter(1, 0);
-    await expect(journal.snapshot([Buffer.from("0")])).rejects.toThrow("the disk fails");
+    await expect(journal.snapshot([Buffer.from("0")])).rejects.toThrow("simulated disk failure");
     expect(readdirSync(directory)).toEqual([".lock", "journal"]);
     add(journal, 2);
     await journal.close();
@@ -173,13 +177,13 @@ describe("a disk that fails", () => {
   });
 });
 
-/** From now on in this test the disk fails once, after so many good steps and a share of the next one. */
-function failAfter(good: number, share: number): void {
-  let left = good;
-  power.enterWith(async (act) => {
+/** Makes the disk fail once, after `successes` operations and `fraction` of the next one. */
+function failAfter(successes: number, fraction: number): void {
+  let left = successes;
+  interceptor.enterWith(async (operation) => {
     left -= 1;
-    if (left !== -1) return act(1);
-    await act(share);
-    throw new Error("the disk fails");
+    if (left !== -1) return operation(1);
+    await operation(fraction);
+    throw new Error("simulated disk failure");
   });
 }

@@ -1,13 +1,17 @@
 /**
- * Locks a folder for one process. Node has no file locks, but its SQLite has, and the operating system
- * releases them when the process ends, even after kill -9.
+ * An exclusive, cross-process directory lock. Node has no file locking API, so this uses an SQLite
+ * lock, which the operating system releases when the process exits, even after kill -9.
  *
  * @module
  */
 import { join } from "node:path";
-import { UserError } from "../platform/user_error.ts";
+import { StorageLockedError } from "./errors.ts";
 
-/** @throws UserError when the folder is in use, or the error of SQLite. */
+/**
+ * Locks `directory` until the result is disposed.
+ *
+ * @throws StorageLockedError if it is already locked. Other SQLite errors are rethrown.
+ */
 export function lockDirectory(directory: string): Disposable {
   const { DatabaseSync } = loadSqlite();
   const database = new DatabaseSync(join(directory, ".lock"));
@@ -17,13 +21,13 @@ export function lockDirectory(directory: string): Disposable {
   } catch (error) {
     database.close();
     if (!String(error).includes("locked")) throw error;
-    throw new UserError(
-      `cannot use ${directory} because it is in use: each process needs a folder of its own`,
+    throw new StorageLockedError(
+      `cannot lock ${directory}: already in use; each process needs its own directory`,
     );
   }
 }
 
-/** Loads it only when needed, and without the warning of Node 22 that it is experimental. */
+/** Loads SQLite lazily and suppresses the experimental warning on Node 22. */
 function loadSqlite(): typeof import("node:sqlite") {
   const emitWarning = Object.getOwnPropertyDescriptor(process, "emitWarning")!;
   process.emitWarning = () => {};

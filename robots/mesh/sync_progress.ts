@@ -1,33 +1,33 @@
 /**
- * What other members have seen, as far as they have told.
+ * Replication progress, derived from the version vectors that peers report.
  *
  * @module
  */
 import type { KvMap } from "../crdt/kv_map.ts";
 import { exceedsVersions, type VersionVector } from "../crdt/version_vector.ts";
 
-/** The last write of this life that any other member has seen. */
+/** Returns the sequence number of the latest local write that any peer has seen. */
 export function lastSeenOf({ node, seenBy }: KvMap): number {
   let last = 0;
   for (const [name, versions] of seenBy) {
-    // Where this life counts as ended its writes may not stand.
+    // Require an explicit entry: a peer that considers this generation ended may lack its writes.
     if (name !== node) last = Math.max(last, versions.get(node) ?? 0);
   }
   return last;
 }
 
 /**
- * What a newcomer has to see before it has joined: all that a member had seen when it first told. Others may go on
- * writing, so the two may never hold the same.
+ * Tracks the initial sync, which is complete once this node reaches the first version vector a peer
+ * reported. Waiting for equal states might never finish under continuous writes.
  */
 export class JoinGoal {
   #goal: VersionVector | undefined;
   #isReached = false;
 
   /**
-   * Returns whether it is reached for the first time.
+   * Returns true the first time the goal is reached.
    *
-   * @param name The life of a member that has just been heard.
+   * @param name Generation name of the peer whose message was just processed.
    */
   reach({ node, seenBy }: KvMap, name: string): boolean {
     if (this.#isReached) return false;

@@ -1,0 +1,139 @@
+/**
+ * Merged values, stored as one contribution per node generation. A contribution's key is the
+ * value's key followed by the generation name, so writers never overwrite each other.
+ *
+ * To keep contributions from accumulating across restarts, each generation folds those of its
+ * node's previous generations into its own. The old ones are deleted once all members have seen the
+ * combined contribution.
+ *
+ * @module
+ */
+import { InvalidValueError } from "../errors.ts";
+import { stringifyJson } from "../engine/json.ts";
+import { nodeOf } from "../crdt/generations.ts";
+import type { Json } from "./values.ts";
+
+/** A function that merges two values. It must be commutative, associative and idempotent. */
+export type Merge<V extends Json> = (a: V, b: V) => V;
+
+/** A generation's subtotal, optionally followed by the older generations already included in it. */
+export type Count = number | readonly [count: number, ...included: string[]];
+
+/** Separates the value's key from the generation name. */
+export const SEPARATOR = "\0";
+
+/** Contributions to one value, keyed by generation name. */
+export type Contributions<V extends Json> = ReadonlyMap<string, V>;
+
+/** Rules for folding several contributions into one. */
+export interface Compactor<S extends Json> {
+  /** Combines the given contributions into a single one owned by `writer`. */
+  join(contributions: Contributions<S>, writer: string): S;
+  /** Returns whether `combined` already includes the contribution of `generation`. */
+  includes(combined: S, generation: string, contribution: S): boolean;
+}
+
+/** Rules for computing a value from its contributions. */
+export interface Aggregator<V extends Json, S extends Json = V> extends Compactor<S> {
+  /** Returns a generation's contribution after adding `value`. */
+  add(contribution: S | undefined, value: V): S;
+  /** Computes the merged value from one or more contributions. */
+  total(contributions: Contributions<S>): V;
+}
+
+/** Aggregator for sums that count each addition exactly once. */
+export const SUM: Aggregator<number, Count> = {
+  add: (contribution = 0, delta) => addToCount(contribution, checkFinite(delta)),
+  total: sumOf,
+  join: (contributions, writer) => [
+    sumOf(contributions),
+    ...[...contributions.keys()].filter((generation) => generation !== writer),
+  ],
+  includes: (combined, generation) => includedIn(combined).includes(generation),
+};
+
+export function createAggregator<V extends Json>(merge: Merge<V>): Aggregator<V> {
+  // Merge copies, because callers may mutate the result.
+  const total = (contributions: Contributions<V>): V =>
+    Array.from(contributions.values(), copyOf).reduce((a, b) => merge(a, b));
+  return {
+    add: (contribution, value) =>
+      contribution === undefined ? copyOf(value) : merge(copyOf(contribution), copyOf(value)),
+    total,
+    join: total,
+    includes: (combined, _generation, contribution) =>
+      stringifyJson(merge(copyOf(combined), copyOf(contribution))) === stringifyJson(combined),
+  };
+}
+
+/** Aggregator that keeps the maximum. */
+export const MAX: Aggregator<number> = {
+  ...createAggregator<number>(Math.max),
+  add: (contribution = -Infinity, value) => Math.max(contribution, checkFinite(value)),
+};
+
+function copyOf<V extends Json>(value: V): V {
+  return typeof value === "object" ? structuredClone(value) : value;
+}
+
+function checkFinite(value: number): number {
+  if (Number.isFinite(value)) return value;
+  throw new InvalidValueError(`value must be a finite number, got ${value}`);
+}
+
+function includedIn(value: Count): readonly string[] {
+  return typeof value === "number" ? [] : (value.slice(1) as string[]);
+}
+
+/** Returns the contribution increased by `delta`. */
+export function addToCount(value: Count, delta: number): Count {
+  return typeof value === "number" ? value + delta : [value[0] + delta, ...includedIn(value)];
+}
+
+/** Sums a counter's contributions, skipping those already included in another. */
+export function sumOf(contributions: Contributions<Count>): number {
+  const included = new Set([...contributions.values()].flatMap(includedIn));
+  let sum = 0;
+  for (const [generation, value] of contributions) {
+    if (!included.has(generation)) sum += typeof value === "number" ? value : value[0];
+  }
+  return sum;
+}
+
+/**
+ * Computes the writes that fold previous generations' contributions into the current one. All
+ * members must have seen those contributions.
+ *
+ * @param entries Contribution keys and values.
+ * @param writer Name of the current generation.
+ * @param isReplicated Whether all members have seen the combined contributions, so the old ones can
+ *   be deleted.
+ * @returns The value to set for each key, or `undefined` to delete the key.
+ */
+export function compactContributions<V extends Json>(
+  entries: Iterable<readonly [key: string, value: V]>,
+  writer: string,
+  compactor: Compactor<V>,
+  isReplicated: boolean,
+): Map<string, V | undefined> {
+  const writes = new Map<string, V | undefined>();
+  const groups = Map.groupBy(entries, ([key]) => key.slice(0, key.lastIndexOf(SEPARATOR) + 1));
+  for (const [prefix, all] of groups) {
+    const contributions = new Map(
+      all
+        .map(([key, value]) => [key.slice(prefix.length), value] as const)
+        .filter(([generation]) => nodeOf(generation) === nodeOf(writer)),
+    );
+    // A single contribution needs no compaction.
+    if (contributions.size < 2) continue;
+    const own = contributions.get(writer);
+    if (!isReplicated) writes.set(prefix + writer, compactor.join(contributions, writer));
+    else if (own !== undefined) {
+      contributions.delete(writer);
+      for (const [generation, contribution] of contributions)
+        if (compactor.includes(own, generation, contribution))
+          writes.set(prefix + generation, undefined);
+    }
+  }
+  return writes;
+}

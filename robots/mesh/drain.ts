@@ -1,0 +1,31 @@
+/**
+ * Replicates the state of an in-memory node to a peer before shutdown, when it would be lost.
+ *
+ * @module
+ */
+import { exceedsVersions } from "../crdt/version_vector.ts";
+import { sleep } from "../platform/deadline.ts";
+import type { MeshCore } from "./mesh_core.ts";
+
+/** Interval between anti-entropy rounds while draining. */
+const SYNC_INTERVAL_MS = 100;
+
+/**
+ * Resolves once a peer has every write that `core` currently has, including writes from other
+ * nodes. Resolves immediately if there are no peers.
+ *
+ * @param timeoutMs Maximum wait, since peers may have crashed without being detected yet.
+ */
+export async function drain(core: MeshCore, timeoutMs: number): Promise<void> {
+  const target = core.state.versions.seen();
+  const endMs = performance.now() + timeoutMs;
+  const isDone = (): boolean => {
+    const others = [...core.state.seenBy].filter(([name]) => name !== core.state.node);
+    return others.some(([name, seen]) => core.isAlive(name) && !exceedsVersions(target, seen));
+  };
+  while (!core.isStopped && core.membership.size > 1 && !isDone() && performance.now() < endMs) {
+    // Flushing triggers an anti-entropy round, which reveals what the peer has seen.
+    core.flush(() => {});
+    await sleep(SYNC_INTERVAL_MS);
+  }
+}

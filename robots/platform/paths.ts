@@ -1,0 +1,25 @@
+/**
+ * Locations of the package and its cache, in a clone and when installed.
+ *
+ * @module
+ */
+import { homedir } from "node:os";
+import { join } from "node:path";
+
+/** Whether hearsay is running from a source checkout rather than an installed package. */
+export const RUNS_FROM_SOURCE: boolean = import.meta.filename.endsWith(".ts");
+
+/** The directory that contains package.json. Compiled modules are one level deeper, in dist/. */
+export const PACKAGE_ROOT: string = join(
+  import.meta.dirname,
+  RUNS_FROM_SOURCE ? "../.." : "../../..",
+);
+
+/**
+ * Returns `.cache` in a checkout, or else the user's cache directory, since an installed package
+ * may be read-only.
+ */
+export function cacheDirectory(env: NodeJS.ProcessEnv = process.env): string {
+  if (RUNS_FROM_SOURCE) return join(PACKAGE_ROOT, ".cache");
+  return join(env["XDG_CACHE_HOME"] || join(homedir(), ".cache"), "hearsay");
+}

@@ -1,0 +1,58 @@
+/**
+ * A sliding window of received sequence numbers, used to reject duplicates and replays in bounded
+ * memory.
+ *
+ * @module
+ */
+
+/**
+ * Window size in sequence numbers. A sender never runs further ahead, and acknowledgments carry up
+ * to one bit per number.
+ */
+export const REPLAY_WINDOW_SIZE = 384;
+
+export class ReplayWindow {
+  /** Ring buffer with the flag for sequence number n at index n % REPLAY_WINDOW_SIZE. */
+  readonly #seen = new Uint8Array(REPLAY_WINDOW_SIZE);
+  #floor = 0;
+  #end = 0;
+
+  /** Start of the window. All lower numbers are treated as seen. */
+  get floor(): number {
+    return this.#floor;
+  }
+
+  /** Marks `seq` as seen. Returns false if it is a duplicate or outside the window. */
+  add(seq: number): boolean {
+    if (seq < this.#floor || seq >= this.#floor + REPLAY_WINDOW_SIZE) return false;
+    const slot = seq % REPLAY_WINDOW_SIZE;
+    if (this.#seen[slot] === 1) return false;
+    this.#seen[slot] = 1;
+    if (seq >= this.#end) this.#end = seq + 1;
+    return true;
+  }
+
+  /** Advances the window to `floor`, treating all lower numbers as seen. */
+  advanceTo(floor: number): void {
+    if (floor - this.#floor >= REPLAY_WINDOW_SIZE) this.#seen.fill(0);
+    else for (let n = this.#floor; n < floor; n++) this.#seen[n % REPLAY_WINDOW_SIZE] = 0;
+    if (floor > this.#floor) this.#floor = floor;
+    if (floor > this.#end) this.#end = floor;
+  }
+
+  /** Advances the window to the first number that has not been seen. */
+  advanceToGap(): void {
+    let floor = this.#floor;
+    while (floor < this.#end && this.#seen[floor % REPLAY_WINDOW_SIZE] === 1) floor += 1;
+    this.advanceTo(floor);
+  }
+
+  /** Returns a bitmap of the seen numbers from the floor upward, least significant bit first. */
+  bits(): Uint8Array {
+    const bits = new Uint8Array(Math.ceil((this.#end - this.#floor) / 8));
+    for (let i = 0; i < this.#end - this.#floor; i++) {
+      if (this.#seen[(this.#floor + i) % REPLAY_WINDOW_SIZE] === 1) bits[i >>> 3]! |= 1 << (i & 7);
+    }
+    return bits;
+  }
+}

@@ -1,0 +1,110 @@
+/**
+ * Tests the class and code of the mesh, storage and transport errors through the package entries.
+ *
+ * @module
+ */
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import {
+  KeyRequiredError,
+  Mesh,
+  MeshClosedError,
+  NameConflictError,
+  StorageCorruptError,
+  StorageLockedError,
+  StorageUnavailableError,
+} from "../../../robots/mesh/mod.ts";
+import { MemoryNetwork, TransportClosedError } from "../../../robots/mod.ts";
+import { FileDisk } from "../../../robots/storage/file_disk.ts";
+import * as http from "../../../robots/transport/http/http_transport.ts";
+import * as redis from "../../../robots/transport/redis/redis_streams.ts";
+import * as udp from "../../../robots/transport/udp/udp_transport.ts";
+import { tempDirectory } from "../../support/hearsay.ts";
+
+/** Returns the class and code of the error that `action` throws or rejects with. */
+async function errorOf(action: () => unknown): Promise<unknown[]> {
+  try {
+    await action();
+    return [];
+  } catch (error) {
+    const { constructor, code } = error as NodeJS.ErrnoException;
+    return [constructor, code];
+  }
+}
+
+test("pending and new operations on a closed mesh fail with MeshClosedError", async () => {
+  const mesh = await Mesh.open({ id: "a" });
+  mesh.set("x", 1);
+  const pending = [() => mesh.joined(), () => mesh.flush()].map(errorOf);
+  await mesh.close();
+  const later = [() => mesh.set("x", 2), () => mesh.delete("x"), () => mesh.flush()].map(errorOf);
+  for (const error of [...pending, ...later])
+    expect(await error).toEqual([MeshClosedError, "ERR_MESH_CLOSED"]);
+});
+
+test("the nameConflict event carries a NameConflictError", async () => {
+  await using first = await Mesh.open({ id: "a" });
+  await using second = await Mesh.open({ id: "a", peers: [first.status().address] });
+  // Either node may leave if both started in the same millisecond.
+  const error = await new Promise<NameConflictError>((resolve) => {
+    for (const mesh of [first, second]) mesh.on("nameConflict", resolve);
+  });
+  expect([error.constructor, error.code]).toEqual([NameConflictError, "ERR_NAME_CONFLICT"]);
+});
+
+test("open() rejects a non-loopback address without a key with KeyRequiredError", async () => {
+  const error = await errorOf(() => Mesh.open({ id: "a", bind: "0.0.0.0:0" }));
+  expect(error).toEqual([KeyRequiredError, "ERR_KEY_REQUIRED"]);
+});
+
+test("open() rejects a directory that is in use with StorageLockedError", async () => {
+  const dir = tempDirectory();
+  await using owner = await Mesh.open({ id: "a", dir });
+  const error = await errorOf(() => Mesh.open({ id: owner.id, dir }));
+  expect(error).toEqual([StorageLockedError, "ERR_STORAGE_LOCKED"]);
+});
+
+test("open() rejects a dir that is a file with StorageUnavailableError", async () => {
+  const dir = join(tempDirectory(), "file");
+  writeFileSync(dir, "");
+  const error = await errorOf(() => Mesh.open({ id: "a", dir }));
+  expect(error).toEqual([StorageUnavailableError, "ERR_STORAGE_UNAVAILABLE"]);
+});
+
+test.each<[string, (dir: string) => void]>([
+  ["header", (dir) => writeFileSync(join(dir, "journal"), "not a journal")],
+  ["record", (dir) => new FileDisk(dir).write("journal", ["not an entry"])],
+])(
+  "open() rejects an invalid journal %s with StorageCorruptError and unlocks",
+  async (_, write) => {
+    const dir = tempDirectory();
+    write(dir);
+    for (let attempt = 0; attempt < 2; attempt++) {
+      const error = await errorOf(() => Mesh.open({ id: "a", dir }));
+      expect(error).toEqual([StorageCorruptError, "ERR_STORAGE_CORRUPT"]);
+    }
+  },
+);
+
+test("FileDisk reports a corrupt file with StorageCorruptError", async () => {
+  const dir = tempDirectory();
+  writeFileSync(join(dir, "log"), "not a journal");
+  const error = await errorOf(() => [...new FileDisk(dir).records("log")]);
+  expect(error).toEqual([StorageCorruptError, "ERR_STORAGE_CORRUPT"]);
+});
+
+test("send() on a closed transport rejects with the TransportClosedError of every entry", async () => {
+  const transports = [
+    new MemoryNetwork().transport("a"),
+    new http.HttpTransport({ self: "a", address: "127.0.0.1:9" }),
+    await udp.openUdpTransport({ self: "a" }),
+  ];
+  for (const transport of transports) {
+    await transport.close();
+    const error = await errorOf(() => transport.send(transport.self, Uint8Array.of(1)));
+    expect(error).toEqual([TransportClosedError, "ERR_TRANSPORT_CLOSED"]);
+  }
+  for (const entry of [http, redis, udp])
+    expect(entry.TransportClosedError).toBe(TransportClosedError);
+});
