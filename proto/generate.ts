@@ -1,5 +1,5 @@
 /**
- * Writes proto/gen from the .proto files; with `--check` it only says whether they are current.
+ * Generates proto/gen from the .proto files. With `--check`, only verifies that it is up to date.
  *
  * @module
  */
@@ -14,36 +14,36 @@ const sources = ["envelope", "secret", "events", "chat"].map((name) =>
 );
 const outputs = ["hearsay.js", "hearsay.d.ts"];
 
-/** A static ES module that encodes and decodes, and its types. No Long, because every integer is 32 bits. */
-function generate(folder: string): void {
-  const [code, types] = outputs.map((file) => join(folder, file)) as [string, string];
-  const without = ["create", "convert", "verify", "delimited", "typeurl", "service", "beautify"];
+/** Generates a static ES module and its types. Long is not needed: all integers are 32-bit. */
+function generate(directory: string): void {
+  const [code, types] = outputs.map((file) => join(directory, file)) as [string, string];
+  const omitted = ["create", "convert", "verify", "delimited", "typeurl", "service", "beautify"];
   const flags = ["-t", "static-module", "-w", "esm", "--es6", "--force-number"];
-  run("pbjs", [...flags, ...without.map((part) => `--no-${part}`), "-o", code, ...sources]);
+  run("pbjs", [...flags, ...omitted.map((part) => `--no-${part}`), "-o", code, ...sources]);
   const runtime = "\\$protobuf=protobufjs/minimal.js";
   run("pbts", ["--no-comments", "--import", runtime, "-o", types, code]);
 }
 
 function run(tool: string, args: readonly string[]): void {
   const path = join(root, "node_modules", "protobufjs-cli", "bin", tool);
-  const done = spawnSync(process.execPath, [path, ...args], { cwd: root, stdio: "inherit" });
-  if (done.status !== 0) throw new Error(`${tool} ended with ${done.status ?? done.signal}`);
+  const result = spawnSync(process.execPath, [path, ...args], { cwd: root, stdio: "inherit" });
+  if (result.status !== 0) throw new Error(`${tool} exited with ${result.status ?? result.signal}`);
 }
 
 if (process.argv.includes("--check")) {
-  const folder = mkdtempSync(join(tmpdir(), "hearsay-proto-"));
+  const directory = mkdtempSync(join(tmpdir(), "hearsay-proto-"));
   try {
-    generate(folder);
+    generate(directory);
     const stale = outputs.filter(
       (file) =>
-        !readFileSync(join(folder, file)).equals(readFileSync(join(root, "proto", "gen", file))),
+        !readFileSync(join(directory, file)).equals(readFileSync(join(root, "proto", "gen", file))),
     );
     if (stale.length > 0) {
       console.error(`proto/gen is out of date (${stale.join(", ")}): run npm run proto`);
       process.exitCode = 1;
     }
   } finally {
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(directory, { recursive: true, force: true });
   }
 } else {
   generate(join(root, "proto", "gen"));

@@ -1,5 +1,5 @@
 /**
- * The program of a robot process that a host spawned. It ends when the channel to its host closes.
+ * Entry point of a robot process spawned by a host. Exits when the IPC channel to the host closes.
  *
  * @module
  */
@@ -9,17 +9,17 @@ import { close, connect, whenReady } from "./redis/connect.ts";
 import { RunStore } from "./redis/run_store.ts";
 import { RobotInstance } from "./process/robot_instance.ts";
 import {
-  type ChildOrder,
+  type ChildCommand,
   type ChildSettings,
   EXIT_FAILED,
-  EXIT_OUSTED,
+  EXIT_SUPERSEDED,
   EXIT_PANIC,
   EXIT_STOPPED,
   EXIT_TERMINATED,
   SETTINGS_VARIABLE,
 } from "./process/host_protocol.ts";
 
-/** How long a robot that starts waits for Redis: a short outage must not end it. */
+/** How long to wait for Redis at startup, so that the robot survives a short outage. */
 const READY_MS_MAX = 30_000;
 
 async function main(): Promise<number> {
@@ -35,8 +35,8 @@ async function main(): Promise<number> {
     const instance = await retryFor(READY_MS_MAX, () =>
       RobotInstance.load({ ...options, store: new RunStore(commands, run) }),
     );
-    process.on("message", ({ order }: ChildOrder) =>
-      order === "tick" ? instance.tick() : instance.stop(),
+    process.on("message", ({ command }: ChildCommand) =>
+      command === "tick" ? instance.tick() : instance.stop(),
     );
     let terminated = false;
     process.on("SIGTERM", () => {
@@ -47,7 +47,7 @@ async function main(): Promise<number> {
     const end = await instance.ended;
     await instance.close();
     if (end.kind === "panic") return EXIT_PANIC;
-    if (end.kind === "ousted") return EXIT_OUSTED;
+    if (end.kind === "superseded") return EXIT_SUPERSEDED;
     if (end.kind === "stopped") return terminated ? EXIT_TERMINATED : EXIT_STOPPED;
     throw end.error;
   } catch (error) {
@@ -59,9 +59,9 @@ async function main(): Promise<number> {
 }
 
 process.on("disconnect", () => process.exit(EXIT_FAILED));
-// The host may have died while this program was loaded.
+// The host may have died while this module was loading.
 if (!process.connected) process.exit(EXIT_FAILED);
-// Ctrl-C reaches the whole process group: the host decides what it means.
+// Ctrl-C reaches the whole process group. Ignore it and let the host coordinate the shutdown.
 process.on("SIGINT", () => {});
 
 process.exit(await main());

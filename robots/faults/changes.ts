@@ -1,18 +1,18 @@
 /**
- * Rules that duplicate, delay or damage messages, applied to each copy by itself.
+ * Applies rules that duplicate, delay or corrupt messages. Each copy is treated independently.
  *
  * @module
  */
 import type { Random } from "../engine/random.ts";
 import { MESSAGE_BYTES_MAX } from "../transport/transport.ts";
-import { blanked, corrupted, garbled, padded, truncated } from "./damage.ts";
-import type { Copy, MessageContext } from "./fate.ts";
+import { zeroRange, flipBits, randomize, pad, truncate } from "./corruption.ts";
+import type { Copy, MessageContext } from "./outcome.ts";
 import { DELAY_MS_MAX, type RuleOf } from "./plan.ts";
 
-/** Copies of one message that all rules of a plan together may make: bounds what a send can cost. */
+/** Maximum copies of one message across all rules of a plan. Bounds the cost of a send. */
 export const COPIES_MAX = 64;
 
-/** Rules that change a share of all copies, or make more of them. */
+/** A rule that modifies a fraction of message copies or adds more copies. */
 export type ChangeRule = RuleOf<
   | "duplicate"
   | "replay"
@@ -21,20 +21,21 @@ export type ChangeRule = RuleOf<
   | "delay"
   | "exponential-delay"
   | "pareto-delay"
-  | DamageKind
+  | CorruptionKind
 >;
 
-type DamageKind = "corrupt" | "truncate" | "pad" | "blank" | "garbage";
+type CorruptionKind = "corrupt" | "truncate" | "pad" | "blank" | "garbage";
 
 export type MutableCopy = { -readonly [K in keyof Copy]: Copy[K] };
 
 /**
- * Applies a rule to every copy by itself and returns how many it made or changed.
+ * Applies a rule to each copy independently and returns the number of copies added or modified.
  *
- * @param drawn The luck of the first copy: below the rule's rate it is hit.
- * @param random Further numbers for this rule and message.
+ * @param drawn Random number for the first copy, which is affected if this is below the rule's
+ *   rate.
+ * @param random Source of further random numbers for this rule and message.
  */
-export function change(
+export function applyChange(
   copies: MutableCopy[],
   rule: ChangeRule,
   drawn: number,
@@ -59,10 +60,10 @@ export function change(
   return changed;
 }
 
-/** Adds up to `count` copies of the first one and returns how many there was room for. */
-function add(copies: MutableCopy[], count: number, other: Partial<Copy>): number {
+/** Duplicates the first copy `count` times, up to `COPIES_MAX`. Returns the number added. */
+function add(copies: MutableCopy[], count: number, overrides: Partial<Copy>): number {
   const extra = Math.min(count, COPIES_MAX - copies.length);
-  for (let i = 0; i < extra; i++) copies.push({ ...copies[0]!, ...other });
+  for (let i = 0; i < extra; i++) copies.push({ ...copies[0]!, ...overrides });
   return extra;
 }
 
@@ -89,42 +90,42 @@ function changeOne(
       copy.delayMs += Math.min(rule.minMs * (1 - random()) ** (-1 / rule.shape), DELAY_MS_MAX);
       return true;
     default:
-      return damage(copy, rule, random, copy.bytes ?? message.bytes());
+      return corruptCopy(copy, rule, random, copy.bytes ?? message.bytes());
   }
 }
 
-function damage(
+function corruptCopy(
   copy: MutableCopy,
-  rule: RuleOf<DamageKind>,
+  rule: RuleOf<CorruptionKind>,
   random: Random,
   bytes: Uint8Array,
 ): boolean {
-  const damaged = damagedBytes(rule, random, bytes);
-  if (damaged === undefined) return false;
-  copy.bytes = damaged;
+  const result = applyCorruption(rule, random, bytes);
+  if (result === undefined) return false;
+  copy.bytes = result;
   return true;
 }
 
-/** `undefined` when the message is too short, too long or too empty for it. */
-function damagedBytes(
-  rule: RuleOf<DamageKind>,
+/** Returns the corrupted bytes, or `undefined` if the rule cannot alter this message. */
+function applyCorruption(
+  rule: RuleOf<CorruptionKind>,
   random: Random,
   bytes: Uint8Array,
 ): Uint8Array | undefined {
   switch (rule.kind) {
     case "corrupt":
-      return bytes.length === 0 ? undefined : corrupted(bytes, rule.bytes ?? 1, random);
+      return bytes.length === 0 ? undefined : flipBits(bytes, rule.bytes ?? 1, random);
     case "truncate":
-      return bytes.length < 2 ? undefined : truncated(bytes, random);
+      return bytes.length < 2 ? undefined : truncate(bytes, random);
     case "pad": {
-      // The medium below would refuse what is too large, and that would be no fault but a bug.
+      // Stay within the size limit, or the underlying transport would reject the send.
       const count = Math.min(rule.bytes, MESSAGE_BYTES_MAX - bytes.length);
-      return count <= 0 ? undefined : padded(bytes, count, random);
+      return count <= 0 ? undefined : pad(bytes, count, random);
     }
     case "blank":
-      return bytes.length === 0 ? undefined : blanked(bytes, rule.bytes ?? 1, random);
+      return bytes.length === 0 ? undefined : zeroRange(bytes, rule.bytes ?? 1, random);
     case "garbage":
-      return bytes.length === 0 ? undefined : garbled(bytes, random);
+      return bytes.length === 0 ? undefined : randomize(bytes, random);
     default:
       return rule satisfies never;
   }

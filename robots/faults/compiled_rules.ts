@@ -1,16 +1,15 @@
 /**
- * Compiles the rules about messages and partitions, precomputing whatever does not depend on the
- * message.
+ * Compiles message and partition rules, precomputing everything that is independent of the message.
  *
  * @module
  */
 import type { KeyedRandom } from "../engine/random.ts";
 import type { ChangeRule } from "./changes.ts";
 import { ruleKeys } from "./draws.ts";
-import { type MessageFate, PASS, type MessageContext } from "./fate.ts";
+import { type MessageOutcome, PASS, type MessageContext } from "./outcome.ts";
 import { BurstLoss, Clog, PeriodicLoss, Throttle } from "./link_state.ts";
 import {
-  type DivisionRule,
+  type PartitionRule,
   isMessageRule,
   isPartitionRule,
   type MessageRule,
@@ -18,98 +17,106 @@ import {
   type RuleOf,
   type Scope,
 } from "./plan.ts";
-import { type Circle, DrawnShape, placesOf } from "./shapes.ts";
+import { type Roster, RandomPartition, indexRobots } from "./shapes.ts";
 
-/** A rule that ends a message's way without the usual draw. */
-interface Taker {
-  takes(message: MessageContext): boolean;
+/** Drops messages by rule-specific logic instead of at a fixed rate. */
+interface Dropper {
+  drops(message: MessageContext): boolean;
 }
 
-/** A rule that holds all copies of a message back for the same time, without the usual draw. */
-interface Holder {
+/** Delays all copies of a message by the same rule-specific amount. */
+interface Delayer {
   delayMs(message: MessageContext): number;
 }
 
-/** What a rule does, one of three; without any it ends the way of the share that it draws. */
+/** A rule's effect. With no dropper, delayer or change, the rule drops messages at its rate. */
 interface Action {
-  readonly taker?: Taker;
-  readonly holder?: Holder;
+  readonly dropper?: Dropper;
+  readonly delayer?: Delayer;
   readonly change?: ChangeRule;
-  /** Whether it must see messages whose fate is decided already, or before and after its window. */
-  readonly remembers?: boolean;
+  /**
+   * Whether the rule must also see messages that are already dropped or outside its time window.
+   */
+  readonly isStateful?: boolean;
 }
 
-/** One rule, ready for messages. */
+/** A rule prepared for fast evaluation on each message. */
 export class CompiledRule {
   readonly index: number;
   readonly ruleKey: number;
-  /** Share of messages, 0 to 1. */
+  /** Fraction of messages affected, from 0 to 1. */
   readonly rate: number;
   readonly afterMs: number;
   readonly untilMs: number;
-  /** What it decides when it ends a message's way. */
-  readonly fate: MessageFate;
-  readonly taker: Taker | undefined;
-  readonly holder: Holder | undefined;
+  /** The outcome when this rule drops or rejects a message. */
+  readonly outcome: MessageOutcome;
+  readonly dropper: Dropper | undefined;
+  readonly delayer: Delayer | undefined;
   readonly change: ChangeRule | undefined;
-  readonly remembers: boolean;
-  /** Whether it looks at every message while it applies. */
-  readonly isOpen: boolean;
+  readonly isStateful: boolean;
+  /** Whether the rule has no sender, receiver or payload filter. */
+  readonly isUnfiltered: boolean;
   readonly #from: ReadonlySet<string> | undefined;
   readonly #to: ReadonlySet<string> | undefined;
   readonly #carriesUpdate: boolean | undefined;
 
-  constructor(index: number, ruleKey: number, rule: MessageRule | DivisionRule, action: Action) {
+  constructor(index: number, ruleKey: number, rule: MessageRule | PartitionRule, action: Action) {
     const { from, to, carrying }: Scope = rule;
     this.index = index;
     this.ruleKey = ruleKey;
     this.rate = ("rate" in rule ? rule.rate : undefined) ?? 1;
     this.afterMs = rule.afterMs ?? 0;
     this.untilMs = rule.untilMs ?? Infinity;
-    this.fate = fateOf(rule, action, index);
-    this.taker = action.taker;
-    this.holder = action.holder;
+    this.outcome = outcomeOf(rule, action, index);
+    this.dropper = action.dropper;
+    this.delayer = action.delayer;
     this.change = action.change;
-    this.remembers = action.remembers ?? false;
+    this.isStateful = action.isStateful ?? false;
     this.#from = from && new Set(from);
     this.#to = to && new Set(to);
     this.#carriesUpdate = carrying && carrying === "update";
-    this.isOpen = from === undefined && to === undefined && carrying === undefined;
+    this.isUnfiltered = from === undefined && to === undefined && carrying === undefined;
   }
 
-  /** Whether the message is one of those that the rule is about, at any time. */
-  covers({ from, to, carriesUpdate }: MessageContext): boolean {
+  /** Returns whether the message matches the rule's filters, ignoring the time window. */
+  matches({ from, to, carriesUpdate }: MessageContext): boolean {
     if (this.#carriesUpdate !== undefined && this.#carriesUpdate !== carriesUpdate) return false;
     if (this.#from !== undefined && !this.#from.has(from)) return false;
     return this.#to === undefined || this.#to.has(to);
   }
 }
 
-/** What rules are compiled with. */
-export interface CompilationSetting {
+/** Inputs shared by all rules of a plan. */
+export interface CompileContext {
   readonly draws: KeyedRandom;
-  /** For what all robots must agree on. */
+  /** Randomness for decisions that all robots must agree on. */
   readonly sharedDraws: KeyedRandom;
   /** All robots of the run, in order. */
-  readonly circle: Circle;
+  readonly roster: Roster;
 }
 
-/** The rules about messages and partitions, in the plan's order. */
-export function compileRules(rules: readonly Rule[], setting: CompilationSetting): CompiledRule[] {
+/** Compiles the message and partition rules, preserving plan order. */
+export function compileRules(rules: readonly Rule[], context: CompileContext): CompiledRule[] {
   const keys = ruleKeys(rules);
   return rules.flatMap((rule, index) => {
     const ruleKey = keys[index]!;
     if (isMessageRule(rule)) {
-      return [new CompiledRule(index, ruleKey, rule, messageAction(rule, ruleKey, setting.draws))];
+      return [new CompiledRule(index, ruleKey, rule, messageAction(rule, ruleKey, context.draws))];
     }
     if (!isPartitionRule(rule)) return [];
-    return [new CompiledRule(index, ruleKey, rule, { taker: dividerOf(rule, ruleKey, setting) })];
+    return [
+      new CompiledRule(index, ruleKey, rule, { dropper: partitionDropper(rule, ruleKey, context) }),
+    ];
   });
 }
 
-function fateOf(rule: MessageRule | DivisionRule, action: Action, index: number): MessageFate {
+function outcomeOf(
+  rule: MessageRule | PartitionRule,
+  action: Action,
+  index: number,
+): MessageOutcome {
   if (rule.kind === "saturate") return { kind: "reject", rule: index };
-  return action.change || action.holder ? PASS : { kind: "drop", rule: index };
+  return action.change || action.delayer ? PASS : { kind: "drop", rule: index };
 }
 
 function messageAction(rule: MessageRule, ruleKey: number, draws: KeyedRandom): Action {
@@ -118,48 +125,48 @@ function messageAction(rule: MessageRule, ruleKey: number, draws: KeyedRandom): 
     case "saturate":
       return {};
     case "burst-loss":
-      return { taker: new BurstLoss(rule, ruleKey, draws), remembers: true };
+      return { dropper: new BurstLoss(rule, ruleKey, draws), isStateful: true };
     case "periodic-loss":
-      return { taker: new PeriodicLoss(rule), remembers: true };
+      return { dropper: new PeriodicLoss(rule), isStateful: true };
     case "oversize-loss":
-      return { taker: { takes: (message) => message.bytes().length > rule.bytesMax } };
+      return { dropper: { drops: (message) => message.bytes().length > rule.bytesMax } };
     case "clog":
-      return { holder: new Clog(rule, ruleKey, draws) };
+      return { delayer: new Clog(rule, ruleKey, draws) };
     case "throttle":
-      return { holder: new Throttle(rule), remembers: true };
+      return { delayer: new Throttle(rule), isStateful: true };
     default:
       return { change: rule };
   }
 }
 
-function dividerOf(
-  rule: DivisionRule,
+function partitionDropper(
+  rule: PartitionRule,
   ruleKey: number,
-  { sharedDraws, circle }: CompilationSetting,
-): Taker {
+  { sharedDraws, roster }: CompileContext,
+): Dropper {
   switch (rule.kind) {
     case "partition":
       return new Groups(rule);
     case "cut":
-      // Whom it is about is all that it is.
-      return { takes: () => true };
+      // The `from` and `to` filters already select the messages to drop.
+      return { drops: () => true };
     case "deaf": {
       const deaf = new Set(rule.robots);
-      return { takes: ({ to }) => deaf.has(to) };
+      return { drops: ({ to }) => deaf.has(to) };
     }
     case "mute": {
       const mute = new Set(rule.robots);
-      return { takes: ({ from }) => mute.has(from) };
+      return { drops: ({ from }) => mute.has(from) };
     }
     default: {
-      const among = rule.robots === undefined ? circle : { places: placesOf(rule.robots) };
-      const shape = new DrawnShape(rule, ruleKey, sharedDraws, among);
-      return { takes: ({ from, to, sinceStartMs }) => shape.separates(from, to, sinceStartMs) };
+      const among = rule.robots === undefined ? roster : { indexes: indexRobots(rule.robots) };
+      const shape = new RandomPartition(rule, ruleKey, sharedDraws, among);
+      return { drops: ({ from, to, sinceStartMs }) => shape.separates(from, to, sinceStartMs) };
     }
   }
 }
 
-/** Named groups; `undefined` for the group of those named in none. */
+/** Drops messages between groups. Unlisted robots form an implicit group, `undefined`. */
 class Groups {
   readonly #groups = new Map<string, number>();
 
@@ -169,7 +176,7 @@ class Groups {
     }
   }
 
-  takes({ from, to }: MessageContext): boolean {
+  drops({ from, to }: MessageContext): boolean {
     return this.#groups.get(from) !== this.#groups.get(to);
   }
 }

@@ -1,26 +1,26 @@
 /**
- * Fault rules in words, for people who watch or replay a run.
+ * Human-readable descriptions of fault rules.
  *
  * @module
  */
 import { isMessageRule, isPartitionRule, type Links, type Rule, RULE_DEFINITIONS } from "./plan.ts";
-import { duration, list } from "./words.ts";
+import { duration, list } from "./format.ts";
 
 /**
- * Says in one line what `rule` does.
+ * Returns a one-line description of `rule`.
  *
  * @example
  * ```ts
  * import { describeRule } from "./describe.ts";
  * console.log(describeRule({ kind: "loss", rate: 0.3, from: ["r1"], to: ["r2"] }));
- * // lose 30 % of messages from r1 to r2
+ * // drop 30 % of messages from r1 to r2
  * ```
  */
 export function describeRule(rule: Rule): string {
-  // The definition of a kind takes rules of this kind.
-  const words = RULE_DEFINITIONS[rule.kind].words as (rule: Rule) => string;
+  // The cast is safe because the definition is looked up by the rule's own kind.
+  const describe = RULE_DEFINITIONS[rule.kind].describe as (rule: Rule) => string;
   const where = isMessageRule(rule) || isPartitionRule(rule) ? links(rule) : "";
-  return `${words(rule)}${where}${window(rule)}`;
+  return `${describe(rule)}${where}${window(rule)}`;
 }
 
 function links({ from, to }: Links): string {

@@ -1,8 +1,9 @@
 /**
- * What the fault layer reports to observers.
+ * Fault reports for observers.
  *
  * @module
  */
+import { InvalidTypeError } from "../errors.ts";
 import type { RobotId } from "../engine/ids.ts";
 import type { MessageLabel } from "../transport/transport.ts";
 import { isPartitionRule, type Rule, RULE_DEFINITIONS } from "./plan.ts";
@@ -10,26 +11,24 @@ import type { FaultKind } from "./rule_definition.ts";
 
 export type { FaultKind };
 
-/** A rule fired on a message. */
+/** A report that a rule fired on a message. */
 export interface Fault {
   readonly kind: FaultKind;
   readonly to: RobotId;
-  /** Messages lost, extra copies made, or copies changed. */
+  /** Number of messages dropped, copies added or copies modified. */
   readonly count: number;
-  /** Index of the rule in the plan in force. */
+  /** Index of the rule in the active plan. */
   readonly rule: number;
   readonly label?: MessageLabel;
 }
 
 /**
- * What `rule` does to messages.
+ * Returns the kind of fault that `rule` causes.
  *
- * @throws TypeError when it is not about messages.
+ * @throws InvalidTypeError if it is not a message or partition rule.
  */
 export function faultOf(rule: Rule): FaultKind {
   const fault = isPartitionRule(rule) ? "lost" : RULE_DEFINITIONS[rule.kind].fault;
   if (fault !== undefined) return fault;
-  throw new TypeError(
-    `cannot name a fault because the rule must be about messages: got ${rule.kind}`,
-  );
+  throw new InvalidTypeError(`rule must be a message or partition rule, got ${rule.kind}`);
 }

@@ -1,34 +1,34 @@
 /**
- * Decides the fate of each message under a fault plan. Pure: time and seed are arguments; the same
- * plan, seed and messages give the same fates, to the byte.
+ * Decides the outcome of each message under a fault plan. Deterministic: the same plan, seed, times
+ * and messages produce byte-identical outcomes.
  *
  * @module
  */
 import { hash32, KeyedRandom } from "../engine/random.ts";
-import { change, type MutableCopy } from "./changes.ts";
-import { type MessageFate, type Firing, PASS, type MessageContext } from "./fate.ts";
+import { applyChange, type MutableCopy } from "./changes.ts";
+import { type MessageOutcome, type Firing, PASS, type MessageContext } from "./outcome.ts";
 import { type CompiledRule, compileRules } from "./compiled_rules.ts";
 import type { FaultPlan } from "./plan.ts";
-import { WholeRun } from "./shapes.ts";
+import { RunRoster } from "./shapes.ts";
 
 export { COPIES_MAX } from "./changes.ts";
-export type { Copy, MessageFate, Firing, MessageContext } from "./fate.ts";
+export type { Copy, MessageOutcome, MessageContext } from "./outcome.ts";
 
 /** Applies one plan to any number of links. */
 export class FaultInjector {
   readonly plan: FaultPlan;
-  /** Whether no message can ever be hit: callers may skip {@linkcode fate}. */
+  /** Whether the plan has no message or partition rules, so callers may skip {@linkcode decide}. */
   readonly idle: boolean;
   readonly #draws: KeyedRandom;
   readonly #fired: number[];
   readonly #rules: readonly CompiledRule[];
-  readonly #wholeRun: WholeRun;
+  readonly #roster: RunRoster;
   readonly #links = new Map<string, Map<string, LinkMessage>>();
 
   /**
-   * @param seed Used when the plan has none.
-   * @param robots All robots of the run, in order: those among whom partitions are drawn.
-   * @param sharedSeed As `seed`, for what all robots must agree on, such as who is on which side.
+   * @param seed Default seed for a plan without one.
+   * @param robots All robots of the run, in order. Random partitions are chosen among them.
+   * @param sharedSeed Default seed for decisions that all robots must agree on, such as partitions.
    */
   constructor(
     plan: FaultPlan,
@@ -38,84 +38,84 @@ export class FaultInjector {
   ) {
     this.plan = plan;
     this.#draws = new KeyedRandom(plan.seed ?? seed);
-    this.#wholeRun = new WholeRun(robots);
+    this.#roster = new RunRoster(robots);
     this.#rules = compileRules(plan.rules, {
       draws: this.#draws,
       sharedDraws: new KeyedRandom(plan.seed ?? sharedSeed),
-      circle: this.#wholeRun,
+      roster: this.#roster,
     });
     this.#fired = plan.rules.map(() => 0);
     this.idle = this.#rules.length === 0;
   }
 
-  /**
-   * How often each rule fired, by its index: the messages that it changed the fate of, and what was
-   * noted. A live view.
-   */
+  /** Live firing counts by rule index, including those added with {@linkcode recordFiring}. */
   get fired(): readonly number[] {
     return this.#fired;
   }
 
-  /** Indexes of the rules that have not fired. A run that ends with any has not tested its plan. */
+  /**
+   * Returns the indexes of rules that have not fired, and which the run has therefore not tested.
+   */
   neverFired(): number[] {
     return this.#fired.flatMap((count, rule) => (count === 0 ? [rule] : []));
   }
 
-  /** Counts firings of rules that are not about messages. Bound. */
-  readonly note = (rule: number, count = 1): void => {
+  /** Records firings of a process or store rule. Safe to pass as a callback. */
+  readonly recordFiring = (rule: number, count = 1): void => {
     this.#fired[rule]! += count;
   };
 
-  /** Says who is in the run, in order. If they are others than before, partitions are drawn anew. */
+  /** Sets the ordered list of robots. Random partitions are recomputed if the list changed. */
   setRobots(robots: readonly string[]): void {
-    this.#wholeRun.become(robots);
+    this.#roster.setRobots(robots);
   }
 
   /**
-   * Decides about the next message from `from` to `to`. Counts messages of each link by itself.
+   * Decides the outcome of the next message from `from` to `to`, numbering messages per link.
    *
-   * @param bytes Not changed; a function is asked only when a rule looks at them.
+   * @param bytes The message, which is not modified. A function is called only if a rule needs the
+   *   bytes.
    */
-  fate(
+  decide(
     from: string,
     to: string,
     sinceStartMs: number,
     bytes: Bytes,
     carriesUpdate = false,
-  ): MessageFate {
+  ): MessageOutcome {
     if (this.idle) return PASS;
     const message = this.#link(from, to);
     message.begin(sinceStartMs, bytes, carriesUpdate);
-    const fate = this.judge(message);
+    const outcome = this.evaluate(message);
     message.end();
-    return fate;
+    return outcome;
   }
 
   /**
-   * Decides about a message. Rules meet it in order: the first that drops or rejects it decides alone;
-   * otherwise what they do adds up, to each copy of it by itself. Makes no garbage unless it arrives
-   * changed.
+   * Applies the rules to a message in plan order. The first drop or rejection wins; otherwise
+   * effects accumulate on each copy. Allocates only for messages that are duplicated, delayed or
+   * corrupted.
    */
-  judge(message: MessageContext): MessageFate {
+  evaluate(message: MessageContext): MessageOutcome {
     const { sinceStartMs } = message;
     const draws = this.#draws;
     let copies: MutableCopy[] | undefined;
     let firings: Firing[] | undefined;
-    let ended: MessageFate | undefined;
+    let dropped: MessageOutcome | undefined;
     for (const rule of this.#rules) {
       const applies = sinceStartMs >= rule.afterMs && sinceStartMs < rule.untilMs;
-      const matters = applies && ended === undefined;
-      if (!matters && !rule.remembers) continue;
-      if (!rule.isOpen && !rule.covers(message)) continue;
-      if (rule.taker !== undefined) {
-        if (rule.taker.takes(message) && matters) ended = rule.fate;
+      const isEffective = applies && dropped === undefined;
+      if (!isEffective && !rule.isStateful) continue;
+      if (!rule.isUnfiltered && !rule.matches(message)) continue;
+      if (rule.dropper !== undefined) {
+        if (rule.dropper.drops(message) && isEffective) dropped = rule.outcome;
         continue;
       }
-      if (rule.holder !== undefined) {
-        // A queue is empty before and after its rule applies.
-        const delayMs = applies ? rule.holder.delayMs(message) : 0;
-        if (delayMs <= 0 || !matters) continue;
-        copies ??= [untouched()];
+      if (rule.delayer !== undefined) {
+        // Nothing is queued outside the rule's time window.
+        const delayMs = applies ? rule.delayer.delayMs(message) : 0;
+        if (delayMs <= 0 || !isEffective) continue;
+        copies ??= [originalCopy()];
         for (const copy of copies) copy.delayMs += delayMs;
         (firings ??= []).push({ rule: rule.index, count: copies.length });
         continue;
@@ -124,22 +124,22 @@ export class FaultInjector {
       const drawn = draws.next();
       if (copies === undefined && drawn >= rule.rate) continue;
       if (rule.change === undefined) {
-        if (drawn < rule.rate) ended = rule.fate;
+        if (drawn < rule.rate) dropped = rule.outcome;
         continue;
       }
-      copies ??= [untouched()];
-      const count = change(copies, rule.change, drawn, draws.next, message);
+      copies ??= [originalCopy()];
+      const count = applyChange(copies, rule.change, drawn, draws.next, message);
       if (count > 0) (firings ??= []).push({ rule: rule.index, count });
     }
-    if (ended !== undefined) return this.#count(ended);
+    if (dropped !== undefined) return this.#count(dropped);
     if (copies === undefined || firings === undefined) return PASS;
     return this.#count({ kind: "deliver", copies, firings });
   }
 
-  #count(fate: MessageFate): MessageFate {
-    if (fate.kind === "drop" || fate.kind === "reject") this.note(fate.rule);
-    if (fate.kind === "deliver") for (const { rule } of fate.firings) this.note(rule);
-    return fate;
+  #count(outcome: MessageOutcome): MessageOutcome {
+    if (outcome.kind === "drop" || outcome.kind === "reject") this.recordFiring(outcome.rule);
+    if (outcome.kind === "deliver") for (const { rule } of outcome.firings) this.recordFiring(rule);
+    return outcome;
   }
 
   #link(from: string, to: string): LinkMessage {
@@ -151,7 +151,7 @@ export class FaultInjector {
   }
 }
 
-function untouched(): MutableCopy {
+function originalCopy(): MutableCopy {
   return { delayMs: 0, bytes: undefined, toSender: false };
 }
 
@@ -159,7 +159,7 @@ type Bytes = Uint8Array | (() => Uint8Array);
 
 const NO_BYTES = new Uint8Array();
 
-/** The messages of a link, one after the other in the same object. */
+/** A context object reused for every message on one link. */
 class LinkMessage implements MessageContext {
   readonly from: string;
   readonly to: string;
@@ -184,7 +184,7 @@ class LinkMessage implements MessageContext {
     this.carriesUpdate = carriesUpdate;
   }
 
-  /** The bytes are the sender's again. */
+  /** Releases the reference to the sender's buffer. */
   end(): void {
     this.#bytes = NO_BYTES;
   }

@@ -1,17 +1,17 @@
 /**
- * Robots' clocks under rules about clocks: what each shows at a moment of true time. Nothing but plan,
- * seed and that moment decides; when no rule applies any more, clocks show true time again.
+ * Clock faults. A reading depends only on the plan, the seed and the true time. Clocks return to
+ * true time once no rule applies.
  *
  * @module
  */
 import { KeyedRandom } from "../engine/random.ts";
 import { type RobotRule, robotRulesOf } from "./robot_rules.ts";
-import type { NoteFiring } from "./fate.ts";
+import type { RecordFiring } from "./outcome.ts";
 import { appliesAt, type FaultPlan, type RuleOf } from "./plan.ts";
 import { Schedule } from "./process_schedule.ts";
 
 /**
- * The clocks of all robots of a run; robots are places in the run's order.
+ * The clocks of all robots in a run, addressed by robot index.
  *
  * @example
  * ```ts
@@ -27,15 +27,20 @@ export class FaultyClocks {
   readonly #offsets: readonly RobotRule<RuleOf<"clock-skew" | "clock-drift">>[];
   readonly #jumps: readonly Episodes[];
   readonly #freezes: readonly Episodes[];
-  readonly #note: NoteFiring;
-  /** For each rule, by its index, how far it has been noted for each robot. */
-  readonly #noted = new Map<number, Map<number, number>>();
+  readonly #recordFiring: RecordFiring;
+  /** Number of firings already recorded, by rule index and robot. */
+  readonly #recorded = new Map<number, Map<number, number>>();
 
   /**
-   * @param seed Used when the plan has none. The same for all who ask about the same clock.
+   * @param seed Default seed for a plan without one. Must be the same for all readers of a clock.
    * @param robots All robots of the run, in order.
    */
-  constructor(plan: FaultPlan, seed: string, robots: readonly string[], note: NoteFiring) {
+  constructor(
+    plan: FaultPlan,
+    seed: string,
+    robots: readonly string[],
+    recordFiring: RecordFiring,
+  ) {
     const draws = new KeyedRandom(plan.seed ?? seed);
     const episodes = (robotRule: RobotRule<RuleOf<"clock-jump" | "clock-freeze">>): Episodes =>
       new Episodes(robotRule, draws, robots);
@@ -43,65 +48,65 @@ export class FaultyClocks {
     this.#jumps = robotRulesOf(plan, robots, "clock-jump").map(episodes);
     this.#freezes = robotRulesOf(plan, robots, "clock-freeze").map(episodes);
     this.idle = this.#offsets.length + this.#jumps.length + this.#freezes.length === 0;
-    this.#note = note;
+    this.#recordFiring = recordFiring;
   }
 
   /**
-   * What the clock of `robot` shows, in milliseconds; below 0 if it is set back that far. Notes each
-   * skew, drift, jump and freeze of a robot the first time that it is seen.
+   * Reads the clock of `robot` in milliseconds; negative if it was set back far enough. Records
+   * each skew, drift, jump and freeze the first time it is observed.
    *
-   * @param trueMs Since the run began.
+   * @param trueMs True time since the run started.
    */
   read(robot: number, trueMs: number): number {
     if (this.idle) return trueMs;
-    const heldMs = this.#held(robot, trueMs);
-    let shownMs = heldMs;
+    const frozenMs = this.#applyFreezes(robot, trueMs);
+    let readingMs = frozenMs;
     for (const robotRule of this.#offsets) {
-      if (!robotRule.applies(robot, heldMs)) continue;
-      const offsetMs = offsetOf(robotRule.rule, heldMs);
-      if (offsetMs !== 0) this.#saw(robotRule.index, robot, 1);
-      shownMs += offsetMs;
+      if (!robotRule.applies(robot, frozenMs)) continue;
+      const offsetMs = offsetOf(robotRule.rule, frozenMs);
+      if (offsetMs !== 0) this.#recordUpTo(robotRule.index, robot, 1);
+      readingMs += offsetMs;
     }
     for (const jumps of this.#jumps) {
-      if (!appliesAt(jumps.rule, heldMs)) continue;
-      const count = jumps.begunBy(robot, heldMs);
-      this.#saw(jumps.index, robot, count);
-      shownMs += count * (jumps.rule as RuleOf<"clock-jump">).jumpMs;
+      if (!appliesAt(jumps.rule, frozenMs)) continue;
+      const count = jumps.countStarted(robot, frozenMs);
+      this.#recordUpTo(jumps.index, robot, count);
+      readingMs += count * (jumps.rule as RuleOf<"clock-jump">).jumpMs;
     }
-    return shownMs;
+    return readingMs;
   }
 
-  /** The moment whose time is shown: the beginning of the freeze, if there is one. */
-  #held(robot: number, trueMs: number): number {
-    let heldMs = trueMs;
-    for (let before = Infinity; heldMs < before;) {
-      before = heldMs;
-      for (const freezes of this.#freezes) heldMs = this.#heldBy(freezes, robot, heldMs);
+  /** Returns the start of the current freeze, or `trueMs` if the clock is not frozen. */
+  #applyFreezes(robot: number, trueMs: number): number {
+    let frozenMs = trueMs;
+    for (let before = Infinity; frozenMs < before;) {
+      before = frozenMs;
+      for (const freezes of this.#freezes) frozenMs = this.#applyFreeze(freezes, robot, frozenMs);
     }
-    return heldMs;
+    return frozenMs;
   }
 
-  #heldBy(freezes: Episodes, robot: number, nowMs: number): number {
+  #applyFreeze(freezes: Episodes, robot: number, nowMs: number): number {
     if (!appliesAt(freezes.rule, nowMs)) return nowMs;
     const { forMs } = freezes.rule as RuleOf<"clock-freeze">;
-    let heldMs = nowMs;
-    for (let n = freezes.begunBy(robot, nowMs); n > 0; n--) {
+    let frozenMs = nowMs;
+    for (let n = freezes.countStarted(robot, nowMs); n > 0; n--) {
       const atMs = freezes.atMs(robot, n);
-      if (heldMs >= atMs + forMs) break;
-      this.#saw(freezes.index, robot, n, 1);
-      heldMs = atMs;
+      if (frozenMs >= atMs + forMs) break;
+      this.#recordUpTo(freezes.index, robot, n, 1);
+      frozenMs = atMs;
     }
-    return heldMs;
+    return frozenMs;
   }
 
-  /** Notes a rule's effects on a robot up to the `last`-th: those since the last one that was noted. */
-  #saw(rule: number, robot: number, last: number, countMax = Infinity): void {
-    let robots = this.#noted.get(rule);
-    if (robots === undefined) this.#noted.set(rule, (robots = new Map()));
-    const noted = robots.get(robot) ?? 0;
-    if (last <= noted) return;
+  /** Records a rule's unrecorded firings on a robot, up to firing number `last`. */
+  #recordUpTo(rule: number, robot: number, last: number, countMax = Infinity): void {
+    let robots = this.#recorded.get(rule);
+    if (robots === undefined) this.#recorded.set(rule, (robots = new Map()));
+    const recorded = robots.get(robot) ?? 0;
+    if (last <= recorded) return;
     robots.set(robot, last);
-    this.#note(rule, Math.min(last - noted, countMax));
+    this.#recordFiring(rule, Math.min(last - recorded, countMax));
   }
 }
 
@@ -110,10 +115,10 @@ function offsetOf(rule: RuleOf<"clock-skew" | "clock-drift">, nowMs: number): nu
   return (rule.rate - 1) * (nowMs - (rule.afterMs ?? 0));
 }
 
-/** Periods that are looked ahead, so that most readings find what they need. */
+/** Periods to schedule ahead, so that most readings hit the cache. */
 const AHEAD_PERIODS = 16;
 
-/** The strikes of one rule on each robot, listed as far as they were needed. */
+/** Lazily computed times at which one rule fires on each robot. */
 class Episodes {
   readonly rule: RuleOf<"clock-jump" | "clock-freeze">;
   readonly index: number;
@@ -131,8 +136,8 @@ class Episodes {
     this.#schedule = new Schedule(rule, ruleKey, draws, robots);
   }
 
-  /** How many have begun on `robot` at or before `nowMs`. */
-  begunBy(robot: number, nowMs: number): number {
+  /** Counts the episodes that started on `robot` at or before `nowMs`. */
+  countStarted(robot: number, nowMs: number): number {
     if (nowMs >= this.#listedMs) this.#list(nowMs + AHEAD_PERIODS * this.rule.everyMs);
     const times = this.#byRobot.get(robot) ?? [];
     let low = 0;
@@ -144,7 +149,7 @@ class Episodes {
     return low;
   }
 
-  /** When the `n`-th began, from 1. */
+  /** Returns the start time of episode `n` (1-based). */
   atMs(robot: number, n: number): number {
     return this.#byRobot.get(robot)![n - 1]!;
   }

@@ -1,62 +1,69 @@
 /**
- * Any transport, made worse by a fault plan. Faults happen on the way out, so each message meets the
- * plan exactly once. What the medium itself loses comes on top.
+ * Transport wrapper that injects faults. The plan is applied when sending, so exactly once per
+ * message. The underlying transport may lose further messages.
  *
  * @module
  */
 import type { RobotId } from "../engine/ids.ts";
-import type { Environment } from "../engine/surroundings.ts";
+import type { Environment } from "../engine/environment.ts";
 import { REAL_TIME } from "../platform/clock.ts";
 import {
   MESSAGE_BYTES_MAX,
   type MessageLabel,
-  oversize,
+  messageTooLargeError,
   type MessageSource,
   type SendOptions,
   type Transport,
-  TransportClosed,
+  TransportClosedError,
   type TransportHandlers,
 } from "../transport/transport.ts";
 import { type Fault, faultOf } from "./fault.ts";
 import { type FaultPlan, NO_FAULTS } from "./plan.ts";
 import { type Copy, FaultInjector } from "./fault_injector.ts";
 
-export type { Fault, FaultKind } from "./fault.ts";
+export type { Fault } from "./fault.ts";
 
-/** Delayed messages held at once: a robot at 1,000 messages/s under a delay of 16 s. */
+/** Maximum number of delayed messages: enough for 1,000 messages/s with a delay of 16 s. */
 export const HELD_MESSAGES_MAX = 16_384;
 
-/** Bytes of delayed messages held at once: large messages are fewer. */
+/** Maximum total size of delayed messages. */
 export const HELD_BYTES_MAX = 64 * 1024 * 1024;
 
-/** Calls that are due together must come in order. */
+/** A clock and timer source. Timers with the same deadline must fire in creation order. */
 export type Timers = Pick<Environment, "nowMs" | "after">;
 
+/** Options for {@linkcode FaultyTransport}. */
 export interface FaultyTransportOptions {
+  /** The transport to wrap. */
   readonly inner: Transport;
-  /** @default NO_FAULTS */
+  /** The initial fault plan. @default NO_FAULTS */
   readonly plan?: FaultPlan;
-  /** Used when a plan has no seed. One that names the generation gives every life its own luck. */
+  /** Default seed for a plan without one. Include the generation to vary faults across restarts. */
   readonly seed: string;
   /**
-   * As `seed`, for what all robots must agree on, such as who is on which side of a partition: so it
-   * must not name the robot or its generation.
+   * Default seed for decisions that all robots must agree on, such as the sides of a partition.
+   * Must not depend on the robot or its generation.
    *
    * @default `seed`
    */
   readonly sharedSeed?: string;
-  /** All robots of the run, in order: those among whom partitions are drawn. @default [] */
+  /** All robots of the run, in order. Random partitions are chosen among them. @default [] */
   readonly robots?: readonly string[];
-  /** @default REAL_TIME */
+  /** Clock and timers for delays and time windows. @default REAL_TIME */
   readonly timers?: Timers;
-  /** When the run began, on the clock of `timers`: windows of rules count from here. @default now */
+  /**
+   * Start of the run on the `timers` clock, in milliseconds. Rule windows are relative to it.
+   *
+   * @default now
+   */
   readonly startedAtMs?: number;
-  /** Hears of every fault, inside `send`. Must neither throw nor change the plan. */
+  /** Called synchronously from `send` for each fault. Must not throw or change the plan. */
   readonly onFault?: (fault: Fault) => void;
 }
 
-/** A transport under a fault plan, which can change at any time. */
+/** A transport that drops, duplicates, delays and corrupts messages according to a fault plan. */
 export class FaultyTransport implements Transport {
+  /** The local robot's ID. */
   readonly self: RobotId;
   readonly #inner: Transport;
   readonly #seed: string;
@@ -71,6 +78,7 @@ export class FaultyTransport implements Transport {
   #handlers: TransportHandlers | undefined;
   #closed = false;
 
+  /** Wraps `options.inner` without starting it. */
   constructor(options: FaultyTransportOptions) {
     this.self = options.inner.self;
     this.#inner = options.inner;
@@ -80,62 +88,71 @@ export class FaultyTransport implements Transport {
     this.#timers = options.timers ?? REAL_TIME;
     this.#startedAtMs = options.startedAtMs ?? this.#timers.nowMs();
     this.#onFault = options.onFault;
-    this.#injector = this.#injectorOf(options.plan ?? NO_FAULTS);
+    this.#injector = this.#createInjector(options.plan ?? NO_FAULTS);
   }
 
-  /** The plan in force and how often its rules fired since it came into force. */
+  /** The injector for the active plan, with firing counts since that plan was set. */
   get injector(): FaultInjector {
     return this.#injector;
   }
 
-  /** Messages that are delayed now. */
+  /** Number of messages currently being delayed. */
   get heldCount(): number {
     return this.#cancels.size;
   }
 
-  /** Puts `plan` in force for messages sent from now on; those already delayed keep their fate. */
+  /** Applies `plan` to subsequent messages. Messages that are already delayed are unaffected. */
   setPlan(plan: FaultPlan): void {
-    this.#injector = this.#injectorOf(plan);
+    this.#injector = this.#createInjector(plan);
   }
 
-  /** Says who is in the run, in the same order everywhere. */
+  /** Sets the list of robots, which must be in the same order on every robot. */
   setRobots(robots: readonly string[]): void {
     this.#robots = robots;
     this.#injector.setRobots(robots);
   }
 
+  /** Starts the underlying transport. Incoming messages reach `handlers` unchanged. */
   start(handlers: TransportHandlers): Promise<void> {
     this.#handlers = handlers;
     return this.#inner.start(handlers);
   }
 
+  /**
+   * Sends `bytes` to robot `to`, subject to the plan. Does not wait for delayed copies.
+   *
+   * @throws TransportClosedError (as a rejection) after {@linkcode close}.
+   * @throws InvalidValueError (as a rejection) if the message exceeds `MESSAGE_BYTES_MAX`.
+   */
   send(to: RobotId, bytes: Uint8Array, options?: SendOptions): Promise<void> {
     if (this.#injector.idle) return this.#inner.send(to, bytes, options);
-    // A message that the plan loses must be refused just as one that the medium sees.
-    if (this.#closed) return Promise.reject(new TransportClosed(this.self));
-    if (bytes.length > MESSAGE_BYTES_MAX) return Promise.reject(oversize(bytes.length));
+    // Validate first, so that an invalid send fails even if the plan would drop the message.
+    if (this.#closed) return Promise.reject(new TransportClosedError(this.self));
+    if (bytes.length > MESSAGE_BYTES_MAX) return Promise.reject(messageTooLargeError(bytes.length));
     const label = options?.label;
     const sinceStartMs = this.#timers.nowMs() - this.#startedAtMs;
-    const fate = this.#injector.fate(this.self, to, sinceStartMs, bytes, carriesUpdate(label));
-    switch (fate.kind) {
+    const outcome = this.#injector.decide(this.self, to, sinceStartMs, bytes, carriesUpdate(label));
+    switch (outcome.kind) {
       case "pass":
         return this.#inner.send(to, bytes, options);
       case "drop":
       case "reject":
-        this.#report(to, 1, fate.rule, label);
+        this.#report(to, 1, outcome.rule, label);
         return Promise.resolve();
       case "deliver":
-        for (const { rule, count } of fate.firings) this.#report(to, count, rule, label);
-        return this.#deliver(to, fate.copies, bytes, options);
+        for (const { rule, count } of outcome.firings) this.#report(to, count, rule, label);
+        return this.#deliver(to, outcome.copies, bytes, options);
       default:
-        return fate satisfies never;
+        return outcome satisfies never;
     }
   }
 
-  forget(source: MessageSource): Promise<void> {
-    return this.#inner.forget(source);
+  /** Discards the received message identified by `source` in the underlying transport. */
+  discard(source: MessageSource): Promise<void> {
+    return this.#inner.discard(source);
   }
 
+  /** Drops all delayed messages and closes the underlying transport. */
   close(): Promise<void> {
     this.#closed = true;
     for (const cancel of this.#cancels) cancel();
@@ -144,7 +161,7 @@ export class FaultyTransport implements Transport {
     return this.#inner.close();
   }
 
-  #injectorOf(plan: FaultPlan): FaultInjector {
+  #createInjector(plan: FaultPlan): FaultInjector {
     return new FaultInjector(plan, this.#seed, this.#robots, this.#sharedSeed);
   }
 
@@ -173,7 +190,7 @@ export class FaultyTransport implements Transport {
     const cancel = this.#timers.after(delayMs, () => {
       this.#cancels.delete(cancel);
       this.#heldBytes -= bytes.length;
-      // Nobody waits for this promise. If the medium is broken, the next `send` says so.
+      // The original `send` has already resolved. The next one will report a broken transport.
       this.#inner.send(to, bytes, options).catch(() => {
         if (!this.#closed) this.#handlers?.lost(to, 1, "unreachable");
       });
@@ -189,7 +206,7 @@ export class FaultyTransport implements Transport {
   }
 }
 
-/** An unlabelled message counts as one that carries none. */
+/** Returns whether a message carries an update. Unlabeled messages are assumed not to. */
 function carriesUpdate(label: MessageLabel | undefined): boolean {
   return label !== undefined && label.kind.endsWith("update");
 }

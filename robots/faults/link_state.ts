@@ -1,15 +1,15 @@
 /**
- * Rules with state for each link: message counters, burst state, queues. They see every message in their
- * scope, even outside their window or when another rule has dropped it, so that neither changes what
- * happens to later messages.
+ * Rules with per-link state: message counters, burst state and queues. They see every matching
+ * message, even outside their time window or after another rule dropped it, so neither affects the
+ * outcome of later messages.
  *
  * @module
  */
 import type { KeyedRandom } from "../engine/random.ts";
-import type { MessageContext } from "./fate.ts";
+import type { MessageContext } from "./outcome.ts";
 import { DELAY_MS_MAX, type RuleOf } from "./plan.ts";
 
-/** Something for each link, made when its first message comes. */
+/** Per-link state, created on the link's first message. */
 class Links<T> {
   readonly #make: () => T;
   readonly #links = new Map<number, Map<number, T>>();
@@ -27,7 +27,10 @@ class Links<T> {
   }
 }
 
-/** A chain of two states on each link, one step a message; it begins calm. */
+/**
+ * Gilbert-Elliott loss: a two-state Markov chain per link that starts in the good state and
+ * advances once per message.
+ */
 export class BurstLoss {
   readonly #rule: RuleOf<"burst-loss">;
   readonly #ruleKey: number;
@@ -40,17 +43,17 @@ export class BurstLoss {
     this.#draws = draws;
   }
 
-  takes(message: MessageContext): boolean {
+  drops(message: MessageContext): boolean {
     const { enterRate, leaveRate, lossRate = 1, calmLossRate = 0 } = this.#rule;
     this.#draws.select(this.#ruleKey, message.fromKey, message.toKey, message.seq);
     const link = this.#links.of(message);
-    const turns = this.#draws.next() < (link.bad ? leaveRate : enterRate);
-    if (turns) link.bad = !link.bad;
+    const switchesState = this.#draws.next() < (link.bad ? leaveRate : enterRate);
+    if (switchesState) link.bad = !link.bad;
     return this.#draws.next() < (link.bad ? lossRate : calmLossRate);
   }
 }
 
-/** Counts the messages of each link. */
+/** Drops every nth message on each link. */
 export class PeriodicLoss {
   readonly #every: number;
   readonly #links = new Links(() => ({ count: 0 }));
@@ -59,7 +62,7 @@ export class PeriodicLoss {
     this.#every = every;
   }
 
-  takes(message: MessageContext): boolean {
+  drops(message: MessageContext): boolean {
     const link = this.#links.of(message);
     link.count += 1;
     return link.count % this.#every === 0;
@@ -67,8 +70,8 @@ export class PeriodicLoss {
 }
 
 /**
- * The queue of each link, which passes a message every so often. What another rule loses takes its
- * turn all the same, and what is doubled takes one. Once the rule has ended, nothing queues.
+ * Per-link rate limit. Each message uses one time slot, even if another rule drops or duplicates
+ * it. The queue is released when the rule ends.
  */
 export class Throttle {
   readonly #rule: RuleOf<"throttle">;
@@ -88,7 +91,7 @@ export class Throttle {
   }
 }
 
-/** Stalls of each link, by its phase in the period. Nothing is remembered: the phase is drawn. */
+/** Periodic link stalls. Stateless, because each link's phase is derived from the seed. */
 export class Clog {
   readonly #rule: RuleOf<"clog">;
   readonly #ruleKey: number;
@@ -100,7 +103,7 @@ export class Clog {
     this.#draws = draws;
   }
 
-  /** Until the end of the stall, or of the rule; 0 when the link is free. */
+  /** Returns the time until the stall or the rule ends, or 0 if the link is not stalled. */
   delayMs({ fromKey, toKey, sinceStartMs }: MessageContext): number {
     const { everyMs, forMs, untilMs = Infinity } = this.#rule;
     this.#draws.select(this.#ruleKey, fromKey, toKey);

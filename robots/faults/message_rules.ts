@@ -1,5 +1,5 @@
 /**
- * Fault rules about messages on their way: they vanish, arrive more often, late or damaged.
+ * Fault rules that drop, duplicate, delay or corrupt messages.
  *
  * @module
  */
@@ -15,101 +15,106 @@ import {
   rate,
   type Scope,
   scope,
-  whole,
+  integer,
 } from "./rule_fields.ts";
-import { counted, percent } from "../engine/format.ts";
-import { duration, share } from "./words.ts";
+import { pluralize, percent } from "../engine/format.ts";
+import { duration, fraction } from "./format.ts";
 
-/** Bytes that one rule may change in or add to a message: beyond, nothing of it is left anyway. */
-const bytes = whole(1, 1024);
+/** Number of bytes a rule may modify or append. The maximum already destroys a typical message. */
+const bytes = integer(1, 1024);
 
 export const MESSAGE_RULES = {
   loss: define({
     fields: { ...scope, rate },
     fault: "lost",
-    words: (rule) => `lose ${some(rule)}`,
+    describe: (rule) => `drop ${affected(rule)}`,
     example: { rate: 0.3, from: ["r1"], to: ["r2", "r3"], afterMs: 100, untilMs: 50_000 },
   }),
 
   /**
-   * Loss in bursts (Gilbert 1960, Elliott 1963): a link is calm or bad, may change with each message,
-   * and loses messages at a rate of its own in each state. In the long run it is bad for
-   * `enterRate / (enterRate + leaveRate)` of all messages, and `1 / leaveRate` messages at a time.
+   * Burst loss (Gilbert 1960, Elliott 1963). A link is in a good or a bad state, each with its own
+   * loss rate, and may switch on every message. The long-run fraction of messages in the bad state
+   * is `enterRate / (enterRate + leaveRate)`, and the mean burst length is `1 / leaveRate`
+   * messages.
    */
   "burst-loss": define({
     fields: {
       ...scope,
-      /** How likely a calm link turns bad at a message. */
+      /** Per-message probability of entering the bad state. */
       enterRate: rate,
-      /** How likely a bad link turns calm at a message. */
+      /** Per-message probability of returning to the good state. */
       leaveRate: rate,
-      /** Share of messages lost while the link is bad. @default 1 */
+      /** Loss rate in the bad state. @default 1 */
       lossRate: optional(rate),
-      /** Share of messages lost while the link is calm. @default 0 */
+      /** Loss rate in the good state. @default 0 */
       calmLossRate: optional(rate),
     },
     fault: "lost",
-    words: ({ enterRate, leaveRate, lossRate = 1, calmLossRate = 0, ...rule }) => {
-      const bursts = `bursts that begin with ${percent(enterRate)} and end with ${percent(leaveRate)}`;
-      const besides = calmLossRate > 0 ? `, and ${percent(calmLossRate)} between them` : "";
-      return `lose ${some({ ...rule, rate: lossRate })} in ${bursts} of them${besides}`;
+    describe: ({ enterRate, leaveRate, lossRate = 1, calmLossRate = 0, ...rule }) => {
+      const bursts = `bursts (start probability ${percent(enterRate)}, end probability ${percent(leaveRate)})`;
+      const background = calmLossRate > 0 ? `, and ${percent(calmLossRate)} between bursts` : "";
+      return `drop ${affected({ ...rule, rate: lossRate })} in ${bursts}${background}`;
     },
     example: { enterRate: 0.02, leaveRate: 0.25, lossRate: 0.9, calmLossRate: 0.01 },
   }),
 
-  /** Every so many-th message of each link vanishes, as when a queue drops by count. */
+  /** Drops every nth message on each link. */
   "periodic-loss": define({
-    // More messages than a link has.
-    fields: { ...scope, every: whole(1, 1_000_000) },
+    // The maximum exceeds the number of messages a link carries in a run.
+    fields: { ...scope, every: integer(1, 1_000_000) },
     fault: "lost",
-    words: (rule) => `lose 1 in ${rule.every} ${messages(rule)} of each link`,
+    describe: (rule) => `drop 1 in ${rule.every} ${messages(rule)} on each link`,
     example: { every: 7, carrying: "update" },
   }),
 
-  /** Large messages vanish, as on a path whose packets are small and whose warnings are filtered. */
+  /** Drops large messages, like a path MTU black hole. */
   "oversize-loss": define({
-    /** `bytesMax`: the largest message that passes. */
-    fields: { ...scope, bytesMax: whole(0, MESSAGE_BYTES_MAX) },
+    /** `bytesMax` is the size of the largest message that is delivered. */
+    fields: { ...scope, bytesMax: integer(0, MESSAGE_BYTES_MAX) },
     fault: "lost",
-    words: (rule) => `lose ${messages(rule)} above ${counted(rule.bytesMax, "byte")}`,
+    describe: (rule) => `drop ${messages(rule)} larger than ${pluralize(rule.bytesMax, "byte")}`,
     example: { bytesMax: 24, carrying: "summary" },
   }),
 
   duplicate: define({
     fields: { ...scope, rate, copies },
     fault: "duplicated",
-    words: (rule) => `deliver ${some(rule)} ${rule.copies + 1} times`,
+    describe: (rule) => `deliver ${affected(rule)} ${rule.copies + 1} times`,
     example: { rate: 0.1, copies: 2 },
   }),
 
-  /** Messages arrive once more, that much later: what they say is old by then. */
+  /** Delivers a stale duplicate `delayMs` after the original. */
   replay: define({
     fields: { ...scope, rate, delayMs },
     fault: "duplicated",
-    words: (rule) => `deliver ${some(rule)} again ${duration(rule.delayMs)} later`,
+    describe: (rule) => `deliver ${affected(rule)} again ${duration(rule.delayMs)} later`,
     example: { rate: 0.1, delayMs: 500 },
   }),
 
   echo: define({
     fields: { ...scope, rate },
     fault: "duplicated",
-    words: (rule) => `return a copy of ${some(rule)} to the sender`,
+    describe: (rule) => `return a copy of ${affected(rule)} to the sender`,
     example: { rate: 0.1 },
   }),
 
-  /** Messages are held back for up to `delayMs`, uniform: so that even at rate 1 the order changes. */
+  /**
+   * Delays messages by a uniform random time up to `delayMs`, which reorders them even at rate 1.
+   */
   reorder: define({
     fields: { ...scope, rate, delayMs },
     fault: "reordered",
-    words: (rule) => `let others overtake ${some(rule)} by up to ${duration(rule.delayMs)}`,
+    describe: (rule) => `reorder ${affected(rule)} by up to ${duration(rule.delayMs)}`,
     example: { rate: 0.2, delayMs: 40 },
   }),
 
-  /** With jitter (up to this much more, uniform), or a rate below 1, messages overtake each other. */
+  /**
+   * Delays messages by `delayMs` plus uniform jitter. Jitter or a rate below 1 also reorders them.
+   */
   delay: define({
     fields: { ...scope, delayMs, jitterMs: optional(delayMs), rate: optional(rate) },
     fault: "delayed",
-    words: (rule) => `delay ${some(rule)} by ${duration(rule.delayMs, rule.jitterMs)}`,
+    describe: (rule) => `delay ${affected(rule)} by ${duration(rule.delayMs, rule.jitterMs)}`,
     example: { delayMs: 5, jitterMs: 10, rate: 0.5 },
   }),
 
@@ -117,97 +122,102 @@ export const MESSAGE_RULES = {
   "exponential-delay": define({
     fields: { ...scope, meanMs: delayMs, rate: optional(rate) },
     fault: "delayed",
-    words: (rule) => `delay ${some(rule)} by ${duration(rule.meanMs)} on average (exponential)`,
+    describe: (rule) =>
+      `delay ${affected(rule)} by ${duration(rule.meanMs)} on average (exponential)`,
     example: { meanMs: 20, rate: 0.5 },
   }),
 
   /**
-   * Delays drawn from a Pareto distribution, at most {@linkcode DELAY_MS_MAX}: most are short, a few very
-   * long. Their mean is `shape / (shape - 1) * minMs` if the shape is above 1; else only the cap bounds it.
+   * Heavy-tailed delays from a Pareto distribution, capped at {@linkcode DELAY_MS_MAX}. The mean is
+   * `shape / (shape - 1) * minMs` for a shape above 1; otherwise only the cap bounds it.
    */
   "pareto-delay": define({
     fields: {
       ...scope,
       minMs: delayMs,
-      /** The smaller, the heavier the tail. Below 0.1 nearly all are cut off, above 100 all are alike. */
+      /**
+       * Smaller values give a heavier tail. Below 0.1 the cap dominates; above 100 delays barely
+       * vary.
+       */
       shape: between(0.1, 100),
       rate: optional(rate),
     },
     fault: "delayed",
-    words: (rule) =>
-      `delay ${some(rule)} by ${duration(rule.minMs)} or much more (Pareto ${rule.shape})`,
+    describe: (rule) =>
+      `delay ${affected(rule)} by at least ${duration(rule.minMs)} (Pareto ${rule.shape})`,
     example: { minMs: 5, shape: 1.5, rate: 0.5 },
   }),
 
-  /** Links stall, each with its own phase in `everyMs`; then all that waited arrives at once. */
+  /** Stalls each link periodically, at a random phase, then delivers the backlog at once. */
   clog: define({
     fields: { ...scope, everyMs, forMs },
     fault: "delayed",
-    words: (rule) =>
-      `stall ${messages(rule)} of each link for ${duration(rule.forMs)} in every ${duration(rule.everyMs)}`,
+    describe: (rule) =>
+      `stall ${messages(rule)} on each link for ${duration(rule.forMs)} every ${duration(rule.everyMs)}`,
     example: { everyMs: 1000, forMs: 200 },
   }),
 
-  /** A link passes only so many messages; the others queue, for {@linkcode DELAY_MS_MAX} at most. */
+  /** Rate-limits each link. Excess messages queue for at most {@linkcode DELAY_MS_MAX}. */
   throttle: define({
-    // Below, a link is one that is cut; above is more than any robot sends.
+    // A lower rate amounts to a partition, and no robot sends at a higher one.
     fields: { ...scope, messagesPerSec: between(0.01, 1_000_000) },
     fault: "delayed",
-    words: (rule) => `pass only ${rule.messagesPerSec} ${messages(rule)} per second on each link`,
+    describe: (rule) =>
+      `throttle to ${rule.messagesPerSec} ${messages(rule)} per second on each link`,
     example: { messagesPerSec: 10, to: ["r5"] },
   }),
 
-  /** So many bytes of a message change, by default one. */
+  /** Corrupts `bytes` bytes of a message (default 1). */
   corrupt: define({
     fields: { ...scope, rate, bytes: optional(bytes) },
     fault: "corrupted",
-    words: (rule) => `corrupt ${counted(rule.bytes ?? 1, "byte")} of ${some(rule)}`,
+    describe: (rule) => `corrupt ${pluralize(rule.bytes ?? 1, "byte")} of ${affected(rule)}`,
     example: { rate: 0.05, bytes: 3 },
   }),
 
-  /** Messages lose their end; at least one byte arrives. */
+  /** Truncates messages, leaving at least one byte. */
   truncate: define({
     fields: { ...scope, rate },
     fault: "truncated",
-    words: (rule) => `cut the end off ${some(rule)}`,
+    describe: (rule) => `truncate ${affected(rule)}`,
     example: { rate: 0.05 },
   }),
 
-  /** Messages get a tail of random bytes, but never more than a message may have. */
+  /** Appends random bytes, up to the message size limit. */
   pad: define({
     fields: { ...scope, rate, bytes },
     fault: "corrupted",
-    words: (rule) => `add ${counted(rule.bytes, "random byte")} to ${some(rule)}`,
+    describe: (rule) => `add ${pluralize(rule.bytes, "random byte")} to ${affected(rule)}`,
     example: { rate: 0.05, bytes: 16 },
   }),
 
-  /** A run of bytes, by default one, becomes zero, as when a page was never written. */
+  /** Zeroes `bytes` consecutive bytes (default 1), like a page that was never written. */
   blank: define({
     fields: { ...scope, rate, bytes: optional(bytes) },
     fault: "corrupted",
-    words: (rule) => `set ${counted(rule.bytes ?? 1, "byte")} of ${some(rule)} to zero`,
+    describe: (rule) => `set ${pluralize(rule.bytes ?? 1, "byte")} of ${affected(rule)} to zero`,
     example: { rate: 0.05, bytes: 4 },
   }),
 
-  /** All bytes become random; the length stays. */
+  /** Replaces a message with random bytes of the same length. */
   garbage: define({
     fields: { ...scope, rate },
     fault: "corrupted",
-    words: (rule) => `replace ${some(rule)} by random bytes`,
+    describe: (rule) => `replace ${affected(rule)} with random bytes`,
     example: { rate: 0.05 },
   }),
 
   saturate: define({
     fields: { ...scope, rate },
     fault: "rejected",
-    words: (rule) => `refuse ${some(rule)} as if inboxes were full`,
+    describe: (rule) => `reject ${affected(rule)} as if inboxes were full`,
     example: { rate: 0.05 },
   }),
 };
 
-/** "30 % of messages". */
-function some(rule: Scope & { readonly rate?: number }): string {
-  return share(rule.rate ?? 1, messages(rule));
+/** Describes the affected messages, such as "30 % of messages". */
+function affected(rule: Scope & { readonly rate?: number }): string {
+  return fraction(rule.rate ?? 1, messages(rule));
 }
 
 function messages({ carrying }: Scope): string {

@@ -1,28 +1,28 @@
 /**
- * The known word that is closest to a misspelled one.
+ * Spelling suggestions.
  *
  * @module
  */
 
-/** Slips that one may make in a word and still mean it. */
-const SLIPS_MAX = 2;
+/** Maximum edit distance for a suggestion. */
+const EDITS_MAX = 2;
 
-/** The longest text that is compared: no name is longer. */
+/** Maximum input length. No valid name is longer. */
 const CHARS_MAX = 64;
 
-/** The candidate that `text` misspells: a few letters missing, wrong or too many. */
+/** Returns the candidate closest to `text`, or `undefined` if none is within two edits. */
 export function nearest(text: string, candidates: readonly string[]): string | undefined {
   if (text.length > CHARS_MAX) return undefined;
   let best: string | undefined;
-  let least = SLIPS_MAX + 1;
+  let least = EDITS_MAX + 1;
   for (const candidate of candidates) {
-    const slips = distance(text.toLowerCase(), candidate);
-    if (slips < least) [best, least] = [candidate, slips];
+    const edits = distance(text.toLowerCase(), candidate);
+    if (edits < least) [best, least] = [candidate, edits];
   }
   return best;
 }
 
-/** Letters to be put in, left out or changed (Levenshtein). */
+/** Returns the Levenshtein distance. */
 function distance(from: string, to: string): number {
   let row = Array.from({ length: to.length + 1 }, (_, i) => i);
   for (let i = 0; i < from.length; i++) {

@@ -1,19 +1,23 @@
 /**
- * The faults that everybody asks for first: messages that get lost, arrive twice or late, wherever they go.
+ * Shorthand for the most common faults: loss, duplication and delay on all links.
  *
  * @module
  */
 import type { FaultPlan, Rule } from "./plan.ts";
 
-/** Rates are from 0 to 1. */
+/** Network-wide fault settings. Rates are from 0 to 1. */
 export interface NetworkFaults {
   readonly loss: number;
   readonly duplicate: number;
-  /** Messages take so many milliseconds more, up to twice as many. */
+  /** Each message is delayed by between `delayMs` and twice that. */
   readonly delayMs: number;
 }
 
-/** @param copies How many more of a duplicated message arrive. */
+/**
+ * Converts network-wide settings to rules.
+ *
+ * @param copies Extra copies of each duplicated message.
+ */
 export function networkRules(
   { loss = 0, duplicate = 0, delayMs = 0 }: Partial<NetworkFaults>,
   copies = 1,
@@ -27,26 +31,26 @@ export function networkRules(
   ];
 }
 
-/** What {@linkcode networkRules} have brought into a plan. */
+/** Extracts the network-wide settings from a plan. Inverse of {@linkcode networkRules}. */
 export function networkOf({ rules }: FaultPlan): NetworkFaults {
   const found = { loss: 0, duplicate: 0, delayMs: 0 };
-  for (const rule of rules.filter(isEverywhere)) {
+  for (const rule of rules.filter(isNetworkWide)) {
     if (rule.kind === "loss" || rule.kind === "duplicate") found[rule.kind] = rule.rate;
     else if (rule.kind === "delay") found.delayMs = rule.delayMs;
   }
   return found;
 }
 
-/** The same plan with these faults instead of its own everywhere. */
+/** Returns a copy of `plan` with its network-wide rules replaced by `faults`. */
 export function withNetwork(plan: FaultPlan, faults: NetworkFaults): FaultPlan {
-  const others = plan.rules.filter((rule) => !isEverywhere(rule));
+  const others = plan.rules.filter((rule) => !isNetworkWide(rule));
   return { ...plan, rules: [...networkRules(faults), ...others] };
 }
 
 const FIELDS = ["kind", "rate", "copies", "delayMs", "jitterMs"];
 
-/** And always: no link, time or kind of message is named. */
-function isEverywhere(rule: Rule): boolean {
-  const isOurs = rule.kind === "loss" || rule.kind === "duplicate" || rule.kind === "delay";
-  return isOurs && Object.keys(rule).every((field) => FIELDS.includes(field));
+/** Returns whether this is a loss, duplicate or delay rule with no link, time or payload filter. */
+function isNetworkWide(rule: Rule): boolean {
+  const isBasicKind = rule.kind === "loss" || rule.kind === "duplicate" || rule.kind === "delay";
+  return isBasicKind && Object.keys(rule).every((field) => FIELDS.includes(field));
 }

@@ -1,7 +1,7 @@
 /**
- * The fault plan: what goes wrong, where, when and how often. One plan drives every transport, real
- * runs and the simulator. Plans from outside come through `plan_schema.ts`; this file stays free of
- * the validator, because every robot imports it and would pay for it at each start.
+ * Fault plans specify which faults to inject, where, when and how often. The same plan works with
+ * every transport and with the simulator. Validation is in `plan_schema.ts`, so that robots do not
+ * load the validator at startup.
  *
  * @module
  */
@@ -23,33 +23,35 @@ export {
 } from "./rule_fields.ts";
 
 export type MessageRule = RuleIn<typeof MESSAGE_RULES>;
-export type DivisionRule = RuleIn<typeof PARTITION_RULES>;
-/** Divisions whose robots are drawn. */
+export type PartitionRule = RuleIn<typeof PARTITION_RULES>;
+/** A partition rule whose sides are chosen at random. */
 export type ShapeRule = RuleIn<typeof SHAPE_RULES>;
 export type ProcessRule = RuleIn<typeof PROCESS_RULES>;
 export type StoreRule = RuleIn<typeof STORE_RULES>;
 
-export type Rule = MessageRule | DivisionRule | ProcessRule | StoreRule;
+/** A fault rule, discriminated by `kind`. Rates are from 0 to 1 and times are in milliseconds. */
+export type Rule = MessageRule | PartitionRule | ProcessRule | StoreRule;
 
 export type RuleKind = Rule["kind"];
 
-/** A rule of one of these kinds. */
+/** A rule of kind `K`. */
 export type RuleOf<K extends RuleKind> = Extract<Rule, { readonly kind: K }>;
 
-/** Rules in the order in which they meet a message. */
+/** A list of faults to inject. See docs/faults.md for the format. */
 export interface FaultPlan {
-  /** Decides which messages are hit. Absent: the run's seed does. */
+  /** Seed that determines which messages and robots are affected. @default the run's seed */
   readonly seed?: string;
+  /** Rules in the order in which they are applied. */
   readonly rules: readonly Rule[];
 }
 
-/** Rules in one plan: every message may meet each of them. */
+/** Maximum rules per plan. Bounds the work per message. */
 export const RULES_MAX = 256;
 
-/** Nothing goes wrong. */
+/** The empty plan. */
 export const NO_FAULTS: FaultPlan = { rules: [] };
 
-/** All definitions, by what goes wrong. */
+/** Rule definitions grouped by family. */
 const FAMILIES = {
   message: MESSAGE_RULES,
   partition: PARTITION_RULES,
@@ -57,10 +59,10 @@ const FAMILIES = {
   store: STORE_RULES,
 };
 
-/** What a rule goes wrong with. */
+/** The category of a rule: message, partition, process or store. */
 export type RuleFamily = keyof typeof FAMILIES;
 
-/** What there is to know about each kind of rule. */
+/** Rule definitions by kind. */
 export const RULE_DEFINITIONS = {
   ...MESSAGE_RULES,
   ...PARTITION_RULES,
@@ -71,7 +73,7 @@ export const RULE_DEFINITIONS = {
 /** Every kind of rule. */
 export const RULE_KINDS = Object.keys(RULE_DEFINITIONS) as readonly RuleKind[];
 
-/** What the kind goes wrong with; `undefined` when there is no such kind. */
+/** Returns the family of a rule kind, or `undefined` if the kind is unknown. */
 export function familyOf(kind: string): RuleFamily | undefined {
   const families = Object.keys(FAMILIES) as RuleFamily[];
   return families.find((family) => Object.hasOwn(FAMILIES[family], kind));
@@ -81,7 +83,7 @@ export function isMessageRule(rule: Rule): rule is MessageRule {
   return rule.kind in MESSAGE_RULES;
 }
 
-export function isPartitionRule(rule: Rule): rule is DivisionRule {
+export function isPartitionRule(rule: Rule): rule is PartitionRule {
   return rule.kind in PARTITION_RULES;
 }
 
@@ -93,7 +95,7 @@ export function isStoreRule(rule: Rule): rule is StoreRule {
   return rule.kind in STORE_RULES;
 }
 
-/** Whether `rule` applies now. */
+/** Returns whether `sinceStartMs` falls within a rule's time window. */
 export function appliesAt({ afterMs = 0, untilMs }: FaultWindow, sinceStartMs: number): boolean {
   return sinceStartMs >= afterMs && (untilMs === undefined || sinceStartMs < untilMs);
 }

@@ -1,6 +1,6 @@
 /**
- * Validates fault plans from files, commands and Redis. Apart from `plan.ts`, because the validator takes
- * 40 ms to load, which every robot would pay at its start.
+ * Validates fault plans from files, commands and Redis. Separate from `plan.ts` because loading the
+ * validator would add 40 ms to every robot's startup.
  *
  * @module
  */
@@ -8,46 +8,46 @@ import { z } from "zod";
 import { quote } from "../engine/format.ts";
 import { nearest } from "./nearest.ts";
 import { type FaultPlan, type Rule, RULE_KINDS, RULES_MAX } from "./plan.ts";
-import { RULE_SHAPES } from "./rule_shapes.ts";
+import { RULE_SCHEMAS } from "./rule_schemas.ts";
 
-/** Longest text of a given value that a problem quotes: it must stay one readable line. */
+/** Maximum length of a value quoted in an error, to keep the message on one line. */
 const QUOTE_CHARS_MAX = 60;
 
-type RuleShape = (typeof RULE_SHAPES)[number];
+type RuleSchema = (typeof RULE_SCHEMAS)[number];
 
-const anyShape = z.discriminatedUnion("kind", RULE_SHAPES as [RuleShape, ...RuleShape[]], {
+const anyRuleSchema = z.discriminatedUnion("kind", RULE_SCHEMAS as [RuleSchema, ...RuleSchema[]], {
   error: (issue) =>
-    issue.code === "invalid_union" ? kindWanted(issue.input) : "an object with a kind",
+    issue.code === "invalid_union" ? expectedKind(issue.input) : "an object with a kind",
 });
 
-// Shapes and types follow from the same definitions, the shapes only when the program runs.
-const rule = (anyShape as z.ZodType as z.ZodType<Rule>)
+// The cast is safe: the schemas are built at runtime from the same definitions as the types.
+const rule = (anyRuleSchema as z.ZodType as z.ZodType<Rule>)
   .refine(({ afterMs = 0, untilMs = Infinity }) => untilMs > afterMs, {
     path: ["untilMs"],
     error: (issue) => `later than afterMs (${(issue.input as { afterMs?: number }).afterMs ?? 0})`,
   })
-  // What lasts longer than its period would overlap with itself and never end.
+  // A fault longer than its period would overlap with itself and never end.
   .refine((given) => !("forMs" in given) || given.forMs <= given.everyMs, {
     path: ["forMs"],
     error: (issue) => `at most everyMs (${(issue.input as { everyMs: number }).everyMs})`,
   });
 
-/** All fifty kinds are too long a line for a slip of the finger. */
-function kindWanted(input: unknown): string {
+/** Describes the expected kind. For a typo, suggests the closest kind instead of listing all 50. */
+function expectedKind(input: unknown): string {
   const { kind } = input as { kind?: unknown };
-  const meant = typeof kind === "string" ? nearest(kind, RULE_KINDS) : undefined;
-  return meant === undefined
+  const suggestion = typeof kind === "string" ? nearest(kind, RULE_KINDS) : undefined;
+  return suggestion === undefined
     ? `one of ${RULE_KINDS.join(", ")}`
-    : `a kind of rule such as ${meant}`;
+    : `a rule kind such as ${suggestion}`;
 }
 
-/** A fault plan, strictly. */
+/** Fault plan schema. Rejects unknown fields. */
 export const planSchema = z.strictObject(
   {
-    seed: z.string("a text").exactOptional(),
+    seed: z.string("a string").exactOptional(),
     rules: z
-      .array(rule, "a list of rules")
-      .max(RULES_MAX, `a list of at most ${RULES_MAX} rules`)
+      .array(rule, "an array of rules")
+      .max(RULES_MAX, `an array of at most ${RULES_MAX} rules`)
       .readonly(),
   },
   { error: (issue) => (issue.code === "invalid_type" ? "an object with rules" : undefined) },
@@ -55,17 +55,17 @@ export const planSchema = z.strictObject(
 
 export type ParsedPlan =
   | { readonly ok: true; readonly plan: FaultPlan }
-  /** One line: the field, what it must be, what was given. */
+  /** `problem` is one line with the field, the requirement and the actual value. */
   | { readonly ok: false; readonly problem: string };
 
 /**
- * Takes `input`, such as parsed JSON, as a fault plan.
+ * Validates `input`, such as parsed JSON, as a fault plan.
  *
  * @example
  * ```ts
  * import { parsePlan } from "./plan_schema.ts";
  * console.log(parsePlan({ rules: [{ kind: "loss", rate: 1.5 }] }));
- * // { ok: false, problem: "rules[0].rate must be a number from 0 to 1: got 1.5" }
+ * // { ok: false, problem: "rules[0].rate must be a number from 0 to 1, got 1.5" }
  * ```
  */
 export function parsePlan(input: unknown): ParsedPlan {
@@ -75,34 +75,34 @@ export function parsePlan(input: unknown): ParsedPlan {
 }
 
 function describeIssue(issue: z.core.$ZodIssue, input: unknown): string {
-  const { field, given } = placeOf(issue, input, "the plan");
+  const { field, given } = locateIssue(issue, input, "the plan");
   if (issue.code === "unrecognized_keys") {
     const known = fieldsOf((given as { kind?: unknown }).kind).join(", ");
-    return `${field} must have only the fields ${known}: got ${quote(issue.keys[0], QUOTE_CHARS_MAX)}`;
+    return `${field} must have only the fields ${known}, got ${quote(issue.keys[0], QUOTE_CHARS_MAX)}`;
   }
-  return `${field} must be ${issue.message}: got ${quote(given, QUOTE_CHARS_MAX)}`;
+  return `${field} must be ${issue.message}, got ${quote(given, QUOTE_CHARS_MAX)}`;
 }
 
-/** The fields of a rule of `kind`, or those of a plan. */
+/** Returns the field names of a rule of `kind`, or of the plan itself if there is no such kind. */
 function fieldsOf(kind: unknown): string[] {
-  const shape = RULE_SHAPES.find((candidate) => candidate.shape.kind.value === kind);
+  const shape = RULE_SCHEMAS.find((candidate) => candidate.shape.kind.value === kind);
   return Object.keys(shape?.shape ?? planSchema.shape);
 }
 
 /**
- * The field that a problem of the validator is about, such as `rules[0].rate`, and what it holds.
+ * Returns the path, such as `rules[0].rate`, and the value of the field that failed validation.
  *
- * @param whole What to call `input` itself.
+ * @param rootName Name to use when the issue concerns `input` itself.
  */
-export function placeOf(
+export function locateIssue(
   { path }: z.core.$ZodIssue,
   input: unknown,
-  whole: string,
+  rootName: string,
 ): { readonly field: string; readonly given: unknown } {
   const keys = path.map((key) => (typeof key === "number" ? `[${key}]` : `.${String(key)}`));
   const given = path.reduce<unknown>(
     (value, key) => (value as Record<PropertyKey, unknown> | undefined)?.[key],
     input,
   );
-  return { field: keys.join("").replace(/^\./, "") || whole, given };
+  return { field: keys.join("").replace(/^\./, "") || rootName, given };
 }

@@ -1,6 +1,6 @@
 /**
- * Fault rules about robots' processes: they die, stand still, run late, or have a wrong clock.
- * "About every" is once in every such period, at a moment drawn in it (`process_schedule.ts`).
+ * Process fault rules: crashes, pauses, slowdowns and clock errors. "About every" means once per
+ * period, at a random time within it (see `process_schedule.ts`).
  *
  * @module
  */
@@ -16,141 +16,148 @@ import {
   type Victims,
   victims,
 } from "./rule_fields.ts";
-import { counted } from "../engine/format.ts";
-import { all, duration, list, share } from "./words.ts";
+import { pluralize } from "../engine/format.ts";
+import { targets, duration, list, fraction } from "./format.ts";
 
-/** From death to the next life. */
+/** Time from a crash to the restart. */
 const downMs = delayMs;
 
-/** How far one rule may set a clock off at once, a day: time zones and daylight saving are less. */
+/** Clock offset of at most one day, which covers time zone and daylight saving errors. */
 const clockMs = between(-86_400_000, 86_400_000);
 
 export const PROCESS_RULES = {
-  /** One robot is killed; it comes back with its share. */
+  /** Kills one robot, which restarts with its initial share. */
   crash: define({
     fields: { ...victims, everyMs, downMs },
-    words: (rule) => `kill ${one(rule)} for ${duration(rule.downMs)} ${often(rule)}`,
+    describe: (rule) =>
+      `kill ${describeTarget(rule)} for ${duration(rule.downMs)} ${describePeriod(rule)}`,
     example: { everyMs: 1000, downMs: 100 },
   }),
 
-  /** As crash, but the share is gone, too: the robot begins with nothing. */
+  /** Kills one robot and erases its share, so it restarts with no words. */
   "crash-amnesia": define({
     fields: { ...victims, everyMs, downMs },
-    words: (rule) =>
-      `kill ${one(rule)} for ${duration(rule.downMs)} and forget its share ${often(rule)}`,
+    describe: (rule) =>
+      `kill ${describeTarget(rule)} for ${duration(rule.downMs)} and erase its share ${describePeriod(rule)}`,
     example: { everyMs: 5000, downMs: 100, robots: ["r1", "r2"] },
   }),
 
-  /** One robot is killed, and again soon after each of its next `times` starts. */
+  /** Kills one robot, and again shortly after each of its next `times` restarts. */
   "crash-loop": define({
     fields: { ...victims, times, downMs },
-    words: (rule) =>
-      `kill ${one(rule)} for ${duration(rule.downMs)} and again after each of ${counted(rule.times, "start")}`,
+    describe: (rule) =>
+      `kill ${describeTarget(rule)} for ${duration(rule.downMs)} and again after each of ${pluralize(rule.times, "start")}`,
     example: { times: 3, downMs: 50, afterMs: 500 },
   }),
 
   "power-cut": define({
     fields: { ...victims, everyMs, downMs },
-    words: (rule) => `kill ${all(rule)} at once for ${duration(rule.downMs)} ${often(rule)}`,
+    describe: (rule) =>
+      `kill ${targets(rule)} at once for ${duration(rule.downMs)} ${describePeriod(rule)}`,
     example: { everyMs: 20_000, downMs: 300 },
   }),
 
-  /** A robot dies after sending its claim, before the answer arrives. */
+  /** Kills a robot after it sends its winner claim, before the response arrives. */
   "crash-at-claim": define({
     fields: { ...victims, times },
-    words: (rule) => `kill ${one(rule)} while it claims at most ${counted(rule.times, "time")}`,
+    describe: (rule) =>
+      `kill ${describeTarget(rule)} during its claim, at most ${pluralize(rule.times, "time")}`,
     example: { times: 1 },
   }),
 
-  /** A winner dies when its file is half written. */
+  /** Kills the winner halfway through writing the output file. */
   "crash-at-write": define({
     fields: { ...victims, times },
-    words: (rule) =>
-      `kill ${one(rule)} while it writes the file at most ${counted(rule.times, "time")}`,
+    describe: (rule) =>
+      `kill ${describeTarget(rule)} during the file write, at most ${pluralize(rule.times, "time")}`,
     example: { times: 2, robots: ["r1"] },
   }),
 
-  /** One robot stands still (SIGSTOP) and goes on (SIGCONT). */
+  /** Pauses one robot (SIGSTOP) and later resumes it (SIGCONT). */
   pause: define({
     fields: { ...victims, everyMs, forMs },
-    words: (rule) => `stop ${one(rule)} for ${duration(rule.forMs)} ${often(rule)}`,
+    describe: (rule) =>
+      `pause ${describeTarget(rule)} for ${duration(rule.forMs)} ${describePeriod(rule)}`,
     example: { everyMs: 2000, forMs: 500 },
   }),
 
   slow: define({
     fields: { ...victims, delayMs },
-    words: (rule) => `let ${all(rule)} take ${duration(rule.delayMs)} for each tick and message`,
+    describe: (rule) =>
+      `slow down ${targets(rule)} by ${duration(rule.delayMs)} per tick and message`,
     example: { delayMs: 3, robots: ["r2"] },
   }),
 
-  /** Robots begin their first life that much later. */
+  /** Delays each robot's first start by `delayMs`. */
   "late-start": define({
     fields: { ...victims, delayMs },
-    words: (rule) => `start ${all(rule)} ${duration(rule.delayMs)} late`,
+    describe: (rule) => `start ${targets(rule)} ${duration(rule.delayMs)} late`,
     example: { delayMs: 200, robots: ["r3", "r4"] },
   }),
 
-  /** Clocks are off while the rule applies. */
+  /** Offsets clocks by `skewMs` while the rule applies. */
   "clock-skew": define({
     fields: { ...victims, skewMs: clockMs },
-    words: (rule) => `set the clocks of ${all(rule)} ${signed(rule.skewMs, "ahead", "behind")}`,
+    describe: (rule) =>
+      `set the clocks of ${targets(rule)} ${describeOffset(rule.skewMs, "ahead", "behind")}`,
     example: { skewMs: -3_600_000, robots: ["r1"] },
   }),
 
-  /** One robot's clock jumps, and stays there until the rule ends. */
+  /** Steps one robot's clock by `jumpMs`. The offset lasts until the rule ends. */
   "clock-jump": define({
     fields: { ...victims, everyMs, jumpMs: clockMs },
-    words: (rule) =>
-      `set the clock of ${one(rule)} ${signed(rule.jumpMs, "forward", "back")} ${often(rule)}`,
+    describe: (rule) =>
+      `set the clock of ${describeTarget(rule)} ${describeOffset(rule.jumpMs, "forward", "back")} ${describePeriod(rule)}`,
     example: { everyMs: 3000, jumpMs: 10_000 },
   }),
 
-  /** Clocks run at another rate while the rule applies; afterwards they show the true time again. */
+  /** Changes the clock rate while the rule applies. Afterward, clocks return to true time. */
   "clock-drift": define({
-    /** `rate`: milliseconds shown for each that passes. */
+    /** `rate` is clock milliseconds per true millisecond. */
     fields: { ...victims, rate: between(0.1, 10) },
-    words: (rule) => `run the clocks of ${all(rule)} ${rule.rate} times as fast`,
+    describe: (rule) => `run the clocks of ${targets(rule)} ${rule.rate} times as fast`,
     example: { rate: 1.5, robots: ["r4"] },
   }),
 
-  /** One robot's clock stands still for a while; then it shows what it should. */
+  /** Freezes one robot's clock for `forMs`, after which it catches up. */
   "clock-freeze": define({
     fields: { ...victims, everyMs, forMs },
-    words: (rule) => `hold the clock of ${one(rule)} for ${duration(rule.forMs)} ${often(rule)}`,
+    describe: (rule) =>
+      `freeze the clock of ${describeTarget(rule)} for ${duration(rule.forMs)} ${describePeriod(rule)}`,
     example: { everyMs: 3000, forMs: 1000 },
   }),
 
   "tick-loss": define({
     fields: { ...victims, rate },
-    words: (rule) => `leave out ${share(rule.rate, "ticks")} of ${all(rule)}`,
+    describe: (rule) => `skip ${fraction(rule.rate, "ticks")} on ${targets(rule)}`,
     example: { rate: 0.1 },
   }),
 
-  /** Ticks come several times at once. */
+  /** Fires extra ticks back to back. */
   "tick-burst": define({
     fields: { ...victims, rate, copies },
-    words: (rule) =>
-      `repeat ${share(rule.rate, "ticks")} of ${all(rule)} ${counted(rule.copies, "time")}`,
+    describe: (rule) =>
+      `repeat ${fraction(rule.rate, "ticks")} on ${targets(rule)} ${pluralize(rule.copies, "time")}`,
     example: { rate: 0.1, copies: 3 },
   }),
 
-  /** Ticks come late, by up to `jitterMs`, uniform. */
+  /** Delays ticks by a uniform random time up to `jitterMs`. */
   "tick-jitter": define({
     fields: { ...victims, jitterMs: delayMs },
-    words: (rule) => `delay ticks of ${all(rule)} by up to ${duration(rule.jitterMs)}`,
+    describe: (rule) => `delay ticks on ${targets(rule)} by up to ${duration(rule.jitterMs)}`,
     example: { jitterMs: 30 },
   }),
 };
 
-function one({ robots }: Victims): string {
+function describeTarget({ robots }: Victims): string {
   if (robots === undefined) return "a robot";
   return robots.length === 1 ? robots[0]! : `one of ${list(robots)}`;
 }
 
-function often(rule: { readonly everyMs: number }): string {
+function describePeriod(rule: { readonly everyMs: number }): string {
   return `about every ${duration(rule.everyMs)}`;
 }
 
-function signed(timeMs: number, forward: string, back: string): string {
+function describeOffset(timeMs: number, forward: string, back: string): string {
   return `${duration(Math.abs(timeMs))} ${timeMs < 0 ? back : forward}`;
 }

@@ -1,14 +1,15 @@
 /**
- * When periodic rules strike, and which robots. The n-th strike depends on its number and the seed alone,
- * not on what was asked before.
+ * Schedules periodic faults. The time and target of the nth fault depend only on n and the seed,
+ * not on earlier queries.
  *
  * @module
  */
+import { InvalidValueError } from "../errors.ts";
 import { KeyedRandom, randomBelow } from "../engine/random.ts";
 import { ruleKeys } from "./draws.ts";
 import { EVERY_MS_MIN, type FaultPlan, type Rule, type RuleOf } from "./plan.ts";
 
-const STRIKING_KINDS = [
+const SCHEDULED_KINDS = [
   "crash",
   "crash-amnesia",
   "crash-loop",
@@ -19,29 +20,29 @@ const STRIKING_KINDS = [
   "store-amnesia",
 ] as const;
 
-/** Rules that strike by themselves, at times of their own. */
-export type StrikingRule = RuleOf<(typeof STRIKING_KINDS)[number]>;
+/** A rule that fires on a schedule rather than in response to an event. */
+export type ScheduledRule = RuleOf<(typeof SCHEDULED_KINDS)[number]>;
 
-/** The place of a strike that hits no robot. */
+/** Robot index of a fault that does not target a robot. */
 export const NO_ROBOT = -1;
 
-/** Something that goes wrong at one moment. */
+/** One scheduled fault. */
 export interface ProcessFault {
-  /** Since the run began. */
+  /** Time since the run started. */
   readonly atMs: number;
-  /** Whom it hits: a place in the run's order, or {@linkcode NO_ROBOT}. */
+  /** Index of the target robot, or {@linkcode NO_ROBOT}. */
   readonly robot: number;
-  /** How long the robot is down, stands still or has a clock that does; 0 when nothing lasts. */
+  /** Duration of the outage, pause or clock freeze; 0 for instantaneous faults. */
   readonly forMs: number;
 }
 
-export function isStrikingRule(rule: Rule): rule is StrikingRule {
-  const kinds: readonly string[] = STRIKING_KINDS;
+export function isScheduledRule(rule: Rule): rule is ScheduledRule {
+  const kinds: readonly string[] = SCHEDULED_KINDS;
   return kinds.includes(rule.kind);
 }
 
 /**
- * The strikes of one rule among certain robots.
+ * The fault schedule of one rule.
  *
  * @example
  * ```ts
@@ -55,19 +56,19 @@ export function isStrikingRule(rule: Rule): rule is StrikingRule {
  * ```
  */
 export class Schedule {
-  readonly #rule: StrikingRule;
+  readonly #rule: ScheduledRule;
   readonly #ruleKey: number;
   readonly #draws: KeyedRandom;
   readonly #robots: number;
-  /** Places of those that it may hit; `undefined`: all. */
+  /** Indexes of the eligible robots, or `undefined` for all robots. */
   readonly #victims: readonly number[] | undefined;
 
   /**
-   * @param ruleKey From `ruleKeys` of the plan.
-   * @param draws Seeded with what all who ask must agree on.
+   * @param ruleKey The rule's entry in `ruleKeys`.
+   * @param draws Must have the same seed in all processes.
    * @param robots All robots of the run, in order.
    */
-  constructor(rule: StrikingRule, ruleKey: number, draws: KeyedRandom, robots: readonly string[]) {
+  constructor(rule: ScheduledRule, ruleKey: number, draws: KeyedRandom, robots: readonly string[]) {
     this.#rule = rule;
     this.#ruleKey = ruleKey;
     this.#draws = draws;
@@ -76,31 +77,32 @@ export class Schedule {
   }
 
   /**
-   * The strikes from `fromMs` until just before `untilMs`, in order; a power cut is one for each robot.
+   * Returns the faults in `[fromMs, untilMs)` in time order. A power cut yields one fault per
+   * robot.
    *
-   * @throws RangeError when neither `untilMs` nor the rule's own end is finite.
+   * @throws InvalidValueError if neither `untilMs` nor the rule's end time is finite.
    */
   between(fromMs: number, untilMs: number): ProcessFault[] {
     const { afterMs = 0, untilMs: endMs = Infinity } = this.#rule;
     const stopMs = Math.min(untilMs, endMs);
     if (stopMs === Infinity) {
-      throw new RangeError(`cannot list strikes because untilMs must be finite: got ${untilMs}`);
+      throw new InvalidValueError(`untilMs must be finite, got ${untilMs}`);
     }
     const found: ProcessFault[] = [];
-    // A loop goes on by itself once it has begun.
+    // Only the first crash of a loop is scheduled. Restarts trigger the rest.
     const endsAt = this.#rule.kind === "crash-loop" ? 1 : Infinity;
     const everyMs = Math.max(periodMs(this.#rule), EVERY_MS_MIN);
     const first = Math.max(0, Math.floor((fromMs - afterMs) / everyMs) - 1);
     for (let n = first; n < endsAt && afterMs + n * everyMs < stopMs; n++) {
       this.#draws.select(this.#ruleKey, n);
       const atMs = afterMs + (n + this.#draws.next()) * everyMs;
-      if (atMs >= fromMs && atMs < stopMs) this.#strike(atMs, found);
+      if (atMs >= fromMs && atMs < stopMs) this.#addFaults(atMs, found);
     }
     return found;
   }
 
-  #strike(atMs: number, found: ProcessFault[]): void {
-    const forMs = lengthOf(this.#rule);
+  #addFaults(atMs: number, found: ProcessFault[]): void {
+    const forMs = durationOf(this.#rule);
     if (this.#rule.kind === "store-amnesia") {
       found.push({ atMs, robot: NO_ROBOT, forMs });
       return;
@@ -115,40 +117,42 @@ export class Schedule {
   }
 }
 
-/** A rule that strikes by itself, its index in the plan, and when it does. */
+/** A scheduled rule with its plan index and schedule. */
 export interface RuleSchedule {
-  readonly rule: StrikingRule;
+  readonly rule: ScheduledRule;
   readonly index: number;
   readonly schedule: Schedule;
 }
 
-/** The rules of a plan that strike processes or the store. Clocks look after their own. */
+/**
+ * Returns the schedules of a plan's process and store rules. `FaultyClocks` handles clock rules.
+ */
 export function schedulesOf(
-  { rules, seed: own }: FaultPlan,
+  { rules, seed: planSeed }: FaultPlan,
   seed: string,
   robots: readonly string[],
 ): RuleSchedule[] {
-  if (!rules.some(isStrikingRule)) return [];
+  if (!rules.some(isScheduledRule)) return [];
   const keys = ruleKeys(rules);
-  const draws = new KeyedRandom(own ?? seed);
+  const draws = new KeyedRandom(planSeed ?? seed);
   return rules.flatMap((rule, index) =>
-    isStrikingRule(rule) && !rule.kind.startsWith("clock-")
+    isScheduledRule(rule) && !rule.kind.startsWith("clock-")
       ? [{ rule, index, schedule: new Schedule(rule, keys[index]!, draws, robots) }]
       : [],
   );
 }
 
-function periodMs(rule: StrikingRule): number {
+function periodMs(rule: ScheduledRule): number {
   return "everyMs" in rule ? rule.everyMs : rule.downMs;
 }
 
-function lengthOf(rule: StrikingRule): number {
+function durationOf(rule: ScheduledRule): number {
   if ("downMs" in rule) return rule.downMs;
   return "forMs" in rule ? rule.forMs : 0;
 }
 
-/** Robots that the run does not have are left out. */
-function victimsOf(rule: StrikingRule, robots: readonly string[]): number[] | undefined {
+/** Returns the indexes of the robots that a rule lists, ignoring unknown names. */
+function victimsOf(rule: ScheduledRule, robots: readonly string[]): number[] | undefined {
   if (!("robots" in rule) || rule.robots === undefined) return undefined;
-  return rule.robots.map((name) => robots.indexOf(name)).filter((place) => place >= 0);
+  return rule.robots.map((name) => robots.indexOf(name)).filter((index) => index >= 0);
 }

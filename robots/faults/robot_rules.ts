@@ -1,16 +1,16 @@
 /**
- * Rules about robots, looked up by robot. Robots are numbers here: their places in the run's order.
+ * Lookup of rules that target robots. Robots are addressed by index.
  *
  * @module
  */
 import { ruleKeys } from "./draws.ts";
 import { appliesAt, type FaultPlan, type Rule, type RuleKind, type Victims } from "./plan.ts";
 
-/** A rule, where it stands in its plan and whom it is about. */
+/** A rule with its plan index and target robots. */
 export class RobotRule<R extends Victims> {
   readonly rule: R;
   readonly index: number;
-  /** The first part of the key of its draws. */
+  /** First key component of the rule's random draws. */
   readonly ruleKey: number;
   readonly #robots: ReadonlySet<number> | undefined;
 
@@ -21,33 +21,33 @@ export class RobotRule<R extends Victims> {
     this.#robots = rule.robots && new Set(rule.robots.map((name) => robots.indexOf(name)));
   }
 
-  /** Whether it is about `robot` at any time. */
-  isAbout(robot: number): boolean {
+  /** Returns whether the rule targets `robot`, ignoring the time window. */
+  targets(robot: number): boolean {
     return this.#robots === undefined || this.#robots.has(robot);
   }
 
-  /** Whether it applies to `robot` now. */
+  /** Returns whether the rule applies to `robot` at the given time. */
   applies(robot: number, sinceStartMs: number): boolean {
-    return appliesAt(this.rule, sinceStartMs) && this.isAbout(robot);
+    return appliesAt(this.rule, sinceStartMs) && this.targets(robot);
   }
 }
 
-/** A rule of one of these kinds that is about robots. */
-type AboutRobots<K extends RuleKind> = Extract<Rule, { readonly kind: K } & Victims>;
+/** A rule of kind `K` that targets robots. */
+type TargetedRule<K extends RuleKind> = Extract<Rule, { readonly kind: K } & Victims>;
 
-/** The rules of a plan that are of these kinds, in order. */
+/** Returns the plan's rules of the given kinds, in order. */
 export function robotRulesOf<K extends RuleKind>(
   { rules }: FaultPlan,
   robots: readonly string[],
   ...kinds: K[]
-): RobotRule<AboutRobots<K>>[] {
-  const wanted: readonly RuleKind[] = kinds;
-  // A plan mostly has none of them, and names are only hashed for those that it has.
-  if (!rules.some(({ kind }) => wanted.includes(kind))) return [];
+): RobotRule<TargetedRule<K>>[] {
+  const selected: readonly RuleKind[] = kinds;
+  // Skip hashing the rule names in the common case that no rule matches.
+  if (!rules.some(({ kind }) => selected.includes(kind))) return [];
   const keys = ruleKeys(rules);
   return rules.flatMap((rule, index) =>
-    wanted.includes(rule.kind)
-      ? [new RobotRule(rule as AboutRobots<K>, index, keys[index]!, robots)]
+    selected.includes(rule.kind)
+      ? [new RobotRule(rule as TargetedRule<K>, index, keys[index]!, robots)]
       : [],
   );
 }

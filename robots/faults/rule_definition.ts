@@ -1,12 +1,12 @@
 /**
- * What there is to say about one kind of fault rule. Its type, its check, its description and the
- * examples in tests and docs follow from this.
+ * The definition of a rule kind, from which its type, validation, description and examples are
+ * derived.
  *
  * @module
  */
 import type { Fields, ValuesOf } from "./rule_fields.ts";
 
-/** What a fault did. */
+/** The effect of a fault on a message. */
 export type FaultKind =
   | "lost"
   | "rejected"
@@ -17,17 +17,17 @@ export type FaultKind =
   | "truncated";
 
 export interface RuleDefinition<F extends Fields> {
-  /** In the order in which people read them. */
+  /** The rule's fields, in display order. */
   readonly fields: F;
-  /** What observers see when it fires. Only for rules about messages. */
+  /** The fault kind reported to observers. Message rules only. */
   readonly fault?: FaultKind;
-  /** What a rule does, without its links and window. */
-  readonly words: (rule: ValuesOf<F>) => string;
-  /** For robots r1 to r5. It fires within a minute of much traffic. */
+  /** Describes a rule, excluding its links and time window. */
+  readonly describe: (rule: ValuesOf<F>) => string;
+  /** An example for robots r1 to r5 that fires within a minute of heavy traffic. */
   readonly example: ValuesOf<F>;
 }
 
-/** Returns `definition`; here only for its types. */
+/** Returns `definition` unchanged. Exists for type inference. */
 export function define<F extends Fields>(definition: RuleDefinition<F>): RuleDefinition<F> {
   return definition;
 }
@@ -39,5 +39,5 @@ export type RuleIn<D extends Definitions> = {
   [K in keyof D]: Flat<{ readonly kind: K } & ValuesOf<D[K]["fields"]>>;
 }[keyof D];
 
-/** The same type, as one object: so that editors and compiler show it readably. */
+/** Flattens an intersection type, so that editors and compiler errors display it readably. */
 type Flat<T> = { [K in keyof T]: T[K] };

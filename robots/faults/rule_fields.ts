@@ -1,6 +1,6 @@
 /**
- * The fields of fault rules, as data: the types follow from them here, the checks in `rule_shapes.ts`.
- * Apart, because robots need the rules but must not load the validator.
+ * Field descriptors for fault rules. Types are derived here and validators in `rule_schemas.ts`, so
+ * that robots can use rules without loading the validation library.
  *
  * @module
  */
@@ -9,16 +9,16 @@ export interface NumberField {
   readonly takes: "number";
   readonly min: number;
   readonly max: number;
-  readonly whole: boolean;
+  readonly isInteger: boolean;
 }
 
 export interface RobotsField {
   readonly takes: "robots";
-  /** At least so many, and each only once. Absent: at least one. */
-  readonly different?: number;
+  /** Minimum number of robots, which must be distinct. If omitted, any non-empty list is valid. */
+  readonly distinctMin?: number;
 }
 
-/** What a field takes. */
+/** The values that a field accepts. */
 export type Field = (NumberField | RobotsField | { readonly takes: "groups" | "carrying" }) & {
   readonly optional?: true;
 };
@@ -36,72 +36,72 @@ type OptionalKey<F extends Fields> = {
   [K in keyof F]: F[K] extends { readonly optional: true } ? K : never;
 }[keyof F];
 
-/** An object that has these fields. */
+/** The object type described by the fields `F`. */
 export type ValuesOf<F extends Fields> = {
   readonly [K in Exclude<keyof F, OptionalKey<F>>]: Values[F[K]["takes"]];
 } & { readonly [K in OptionalKey<F>]?: Values[F[K]["takes"]] };
 
-/** Longest delay, outage or period of one rule, ten minutes: longer than any run waits. */
+/** Maximum delay, outage or period of a rule: ten minutes, longer than any run waits. */
 export const DELAY_MS_MAX = 600_000;
 
-/** Shortest period of one rule: bounds how many strikes a plan can ask for. */
+/** Minimum period of a rule. Bounds the number of faults a plan can schedule. */
 export const EVERY_MS_MIN = 1;
 
-/** Extra copies that one rule may make of a message or a tick. */
+/** Maximum extra copies of a message or tick per rule. */
 export const DUPLICATE_COPIES_MAX = 16;
 
-/** Deaths that one rule may ask for at a certain moment: more than supervisors forgive. */
+/** Maximum event-triggered crashes per rule. Exceeds the supervisor's restart limit. */
 const TIMES_MAX = 1000;
 
 export function between(min: number, max: number): NumberField {
-  return { takes: "number", min, max, whole: false };
+  return { takes: "number", min, max, isInteger: false };
 }
 
-export function whole(min: number, max: number): NumberField {
-  return { takes: "number", min, max, whole: true };
+export function integer(min: number, max: number): NumberField {
+  return { takes: "number", min, max, isInteger: true };
 }
 
 export function optional<F extends Field>(field: F): F & { readonly optional: true } {
   return { ...field, optional: true };
 }
 
-/** A share, 0 to 1. */
+/** A fraction from 0 to 1. */
 export const rate = between(0, 1);
 export const delayMs = between(0, DELAY_MS_MAX);
 export const everyMs = between(EVERY_MS_MIN, DELAY_MS_MAX);
-/** At most `everyMs`. */
+/** Duration of a periodic fault. Must not exceed `everyMs`. */
 export const forMs = between(0, DELAY_MS_MAX);
-/** Extra ones. */
-export const copies = whole(1, DUPLICATE_COPIES_MAX);
-export const times = whole(1, TIMES_MAX);
+/** Number of copies in addition to the original. */
+export const copies = integer(1, DUPLICATE_COPIES_MAX);
+export const times = integer(1, TIMES_MAX);
 export const robots: RobotsField = { takes: "robots" };
 export const groups = { takes: "groups" } as const;
 
-/** When a rule applies, in milliseconds since the run began. */
+/** A rule's time window, in milliseconds since the run started. */
 export const window = {
-  /** Applies from this time on. @default 0 */
+  /** Start time, inclusive. @default 0 */
   afterMs: optional(between(0, Infinity)),
-  /** Applies until just before this time. Absent: to the end. */
+  /** End time, exclusive. Defaults to the end of the run. */
   untilMs: optional(between(0, Infinity)),
 };
 
-/** Which links a rule looks at. */
+/** Fields that restrict a rule to certain links. */
 export const links = {
-  /** Senders. Absent: all. */
+  /** Senders. Defaults to all robots. */
   from: optional(robots),
-  /** Receivers. Absent: all. */
+  /** Receivers. Defaults to all robots. */
   to: optional(robots),
   ...window,
 };
 
-/** Which messages a rule looks at. */
+/** Fields that restrict a rule to certain messages. */
 export const scope = {
   ...links,
-  /** Only messages that carry an update, or only those that carry none. Absent: all. */
+  /** Matches only messages with an update, or only those without. Defaults to both. */
   carrying: optional({ takes: "carrying" }),
 };
 
-/** Which robots a rule is about. Absent: all robots of the run. */
+/** Fields that restrict a rule to certain robots. Defaults to all robots. */
 export const victims = { robots: optional(robots), ...window };
 
 export type FaultWindow = ValuesOf<typeof window>;

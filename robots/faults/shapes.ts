@@ -1,117 +1,121 @@
 /**
- * Shapes of partitions: who is apart when robots stand in a drawn order. Rules draw it once in each period
- * and look it up then.
+ * Partition shapes, defined over positions in a shuffled list of robots. A rule shuffles the list
+ * once per period.
  *
  * @module
  */
 import { type KeyedRandom, shuffle } from "../engine/random.ts";
 import type { ShapeRule } from "./plan.ts";
 
-/** `third` is less than one, so that two such failures leave a majority. */
+/**
+ * A partition shape. `third` splits off just under a third, so two such failures leave a majority.
+ */
 export type Shape = ShapeRule["kind"] | "third";
 
-/** Robots on the first side of a shape. Of an odd number the second half has one more. */
-export function firstSide(shape: Shape, size: number): number {
+/**
+ * Returns the size of the first side of a partition. With an odd count, the second half is larger.
+ */
+export function firstSideSize(shape: Shape, size: number): number {
   if (shape === "isolate") return 1;
   return shape === "third" ? Math.max(1, Math.floor((size - 1) / 3)) : Math.floor(size / 2);
 }
 
-/** Whether nothing passes from one place in the order to another. */
-export function isApart(shape: Shape, from: number, to: number, size: number): boolean {
-  if (shape === "majorities-ring") return !hearsInRing(to, from, size);
-  const first = firstSide(shape, size);
+/** Returns whether messages from position `from` to position `to` are dropped. */
+export function isSeparated(shape: Shape, from: number, to: number, size: number): boolean {
+  if (shape === "majorities-ring") return !receivesInRing(to, from, size);
+  const first = firstSideSize(shape, size);
   if (shape === "one-way") return from < first && to >= first;
-  // The last one of the second half, which is never smaller, belongs to both.
+  // The bridge is the last robot of the second half, which is never the smaller half.
   if (shape === "bridge" && Math.max(from, to) === size - 1) return false;
   return from < first !== to < first;
 }
 
 /**
- * Every robot hears a majority, but no two the same: its neighbours in the ring, and whoever is opposite
- * when both sides alike would not do.
+ * Each robot receives from a different majority: its neighbors on both sides, plus the opposite
+ * robots when a majority cannot be formed symmetrically.
  */
-function hearsInRing(receiver: number, sender: number, size: number): boolean {
+function receivesInRing(receiver: number, sender: number, size: number): boolean {
   const after = (sender - receiver + size) % size;
-  // Two of three are a majority: each hears the next one, and nobody is heard by whom it hears.
+  // With three robots, each receives only from the next, so every link is one-way.
   if (size === 3) return after <= 1;
   const majority = Math.floor(size / 2) + 1;
-  const apart = Math.min(after, size - after);
+  const distance = Math.min(after, size - after);
   const reach = Math.floor((majority - 1) / 2);
-  return apart <= reach || (majority % 2 === 0 && apart === Math.floor(size / 2));
+  return distance <= reach || (majority % 2 === 0 && distance === Math.floor(size / 2));
 }
 
-/** Robots by name: their place in the run's order. */
-export type Places = ReadonlyMap<string, number>;
+/** Map from robot name to index. */
+export type RobotIndexes = ReadonlyMap<string, number>;
 
-/** Robots that a division is drawn among. They may change. */
-export interface Circle {
-  readonly places: Places;
+/** The robots to partition. Membership may change over time. */
+export interface Roster {
+  readonly indexes: RobotIndexes;
 }
 
-/** The places of `robots`. */
-export function placesOf(robots: readonly string[]): Places {
-  return new Map([...new Set(robots)].map((robot, place) => [robot, place]));
+/** Maps each distinct robot name to its index. */
+export function indexRobots(robots: readonly string[]): RobotIndexes {
+  return new Map([...new Set(robots)].map((robot, index) => [robot, index]));
 }
 
-/** All robots of a run. Looked up only when a rule divides them. */
-export class WholeRun implements Circle {
+/** All robots of a run. The index is built only when a partition rule needs it. */
+export class RunRoster implements Roster {
   #robots: readonly string[];
-  #places: Places | undefined;
+  #indexes: RobotIndexes | undefined;
 
   constructor(robots: readonly string[]) {
     this.#robots = [...robots];
   }
 
-  get places(): Places {
-    return (this.#places ??= placesOf(this.#robots));
+  get indexes(): RobotIndexes {
+    return (this.#indexes ??= indexRobots(this.#robots));
   }
 
-  /** Takes other robots, if they are others. */
-  become(robots: readonly string[]): void {
-    const present = this.#robots;
-    if (robots.length === present.length && robots.every((robot, i) => robot === present[i]))
+  /** Replaces the robots, invalidating the index only if the list changed. */
+  setRobots(robots: readonly string[]): void {
+    const current = this.#robots;
+    if (robots.length === current.length && robots.every((robot, i) => robot === current[i]))
       return;
     this.#robots = [...robots];
-    this.#places = undefined;
+    this.#indexes = undefined;
   }
 }
 
-/** One rule among certain robots. */
-export class DrawnShape {
+/** The random partition that one rule creates. */
+export class RandomPartition {
   readonly #rule: ShapeRule;
   readonly #ruleKey: number;
   readonly #draws: KeyedRandom;
-  readonly #circle: Circle;
-  /** Where each robot stands in the drawn order, by its place in the run's. */
+  readonly #roster: Roster;
+  /** Each robot's position in the shuffled order, by robot index. */
   #positions = new Int32Array();
   #period: number | undefined;
 
-  constructor(rule: ShapeRule, ruleKey: number, draws: KeyedRandom, circle: Circle) {
+  constructor(rule: ShapeRule, ruleKey: number, draws: KeyedRandom, roster: Roster) {
     this.#rule = rule;
     this.#ruleKey = ruleKey;
     this.#draws = draws;
-    this.#circle = circle;
+    this.#roster = roster;
   }
 
-  /** Whether nothing passes now from one to the other. */
+  /** Returns whether messages from `from` to `to` are dropped at the given time. */
   separates(from: string, to: string, sinceStartMs: number): boolean {
     const { everyMs } = this.#rule;
     const period = everyMs === undefined ? 0 : Math.floor(sinceStartMs / everyMs);
     if (this.#rule.kind === "flapping") {
       if (sinceStartMs - period * this.#rule.everyMs >= this.#rule.forMs) return false;
     }
-    const { places } = this.#circle;
-    const sender = places.get(from);
-    const receiver = places.get(to);
+    const { indexes } = this.#roster;
+    const sender = indexes.get(from);
+    const receiver = indexes.get(to);
     if (sender === undefined || receiver === undefined) return false;
-    const { size } = places;
+    const { size } = indexes;
     if (period !== this.#period || size !== this.#positions.length) {
       this.#period = period;
       this.#draws.select(this.#ruleKey, period);
       this.#positions = new Int32Array(size);
-      const order = shuffle([...places.values()], this.#draws.next);
-      for (const [position, place] of order.entries()) this.#positions[place] = position;
+      const order = shuffle([...indexes.values()], this.#draws.next);
+      for (const [position, index] of order.entries()) this.#positions[index] = position;
     }
-    return isApart(this.#rule.kind, this.#positions[sender]!, this.#positions[receiver]!, size);
+    return isSeparated(this.#rule.kind, this.#positions[sender]!, this.#positions[receiver]!, size);
   }
 }

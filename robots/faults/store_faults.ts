@@ -1,27 +1,28 @@
 /**
- * Faults of the winner channel and the file. When the store loses its claims is in `process_schedule.ts`.
+ * Faults in the winner channel and the output file. `process_schedule.ts` schedules store data
+ * loss.
  *
  * @module
  */
 import { hash32, KeyedRandom } from "../engine/random.ts";
 import { type RobotRule, robotRulesOf } from "./robot_rules.ts";
-import type { NoteFiring } from "./fate.ts";
+import type { RecordFiring } from "./outcome.ts";
 import type { FaultPlan, RuleOf } from "./plan.ts";
 
-/** What becomes of a claim, which arrives in any case. */
-export interface ClaimFate {
-  /** Whether the claimant never gets the answer. */
+/** The faults applied to a claim's response. The claim itself always reaches the store. */
+export interface ClaimFaults {
+  /** Whether the response is dropped. */
   readonly replyLost: boolean;
-  /** How much longer it takes. */
+  /** Extra delay before the response. */
   readonly delayMs: number;
 }
 
-/** The fate of most claims: always this one object. */
-export const ANSWERED: ClaimFate = { replyLost: false, delayMs: 0 };
+/** Shared outcome for unaffected claims. */
+export const CLAIM_UNAFFECTED: ClaimFaults = { replyLost: false, delayMs: 0 };
 
-/** Rules about the store, for all robots of a run; robots are places in the run's order. */
+/** Applies store rules. Robots are addressed by index. */
 export class StoreFaults {
-  /** Whether no rule is about the store. */
+  /** Whether the plan has no rules for claims, outages or file writes. */
   readonly idle: boolean;
   readonly #replyLosses: readonly RobotRule<RuleOf<"claim-reply-loss">>[];
   readonly #delays: readonly RobotRule<RuleOf<"claim-delay">>[];
@@ -29,13 +30,18 @@ export class StoreFaults {
   readonly #writeErrors: readonly RobotRule<RuleOf<"write-error">>[];
   readonly #draws: KeyedRandom;
   readonly #keys: readonly number[];
-  readonly #note: NoteFiring;
+  readonly #recordFiring: RecordFiring;
 
   /**
-   * @param seed Used when the plan has none. The same for all who ask.
+   * @param seed Default seed for a plan without one. Must be the same in all processes.
    * @param robots All robots of the run, in order.
    */
-  constructor(plan: FaultPlan, seed: string, robots: readonly string[], note: NoteFiring) {
+  constructor(
+    plan: FaultPlan,
+    seed: string,
+    robots: readonly string[],
+    recordFiring: RecordFiring,
+  ) {
     this.#replyLosses = robotRulesOf(plan, robots, "claim-reply-loss");
     this.#delays = robotRulesOf(plan, robots, "claim-delay");
     this.#outages = robotRulesOf(plan, robots, "store-outage");
@@ -44,42 +50,42 @@ export class StoreFaults {
     this.idle = rules.every(({ length }) => length === 0);
     this.#draws = new KeyedRandom(plan.seed ?? seed);
     this.#keys = this.idle ? [] : robots.map((robot) => hash32(robot));
-    this.#note = note;
+    this.#recordFiring = recordFiring;
   }
 
   /**
-   * Decides about a claim that reaches the store.
+   * Decides the outcome of a claim that reaches the store.
    *
-   * @param attempt A number that no other claim of this robot has.
+   * @param attempt Claim number, unique per robot.
    */
-  claim(robot: number, attempt: number, sinceStartMs: number): ClaimFate {
-    if (this.idle) return ANSWERED;
+  claim(robot: number, attempt: number, sinceStartMs: number): ClaimFaults {
+    if (this.idle) return CLAIM_UNAFFECTED;
     const replyLost = this.#hits(this.#replyLosses, robot, attempt, sinceStartMs);
     let delayMs = 0;
     for (const { index, rule } of this.#delays.filter((each) =>
       each.applies(robot, sinceStartMs),
     )) {
-      this.#note(index);
+      this.#recordFiring(index);
       delayMs += rule.delayMs;
     }
-    return replyLost || delayMs > 0 ? { replyLost, delayMs } : ANSWERED;
+    return replyLost || delayMs > 0 ? { replyLost, delayMs } : CLAIM_UNAFFECTED;
   }
 
   /**
-   * Whether `robot` fails to write its file.
+   * Returns whether a write of the output file fails.
    *
-   * @param attempt A number that no other try of this robot has.
+   * @param attempt Attempt number, unique per robot.
    */
   failsToWrite(robot: number, attempt: number, sinceStartMs: number): boolean {
     return this.#hits(this.#writeErrors, robot, attempt, sinceStartMs);
   }
 
   /**
-   * For how long `robot` cannot reach the store from now on, 0 when it can; then it may be away again.
-   * Each refusal counts.
+   * Returns the remaining time of the current store outage for `robot`, or 0 if the store is
+   * reachable. Another outage may follow. Each call during an outage counts as a firing.
    */
-  awayMs(robot: number, sinceStartMs: number): number {
-    let awayMs = 0;
+  outageMs(robot: number, sinceStartMs: number): number {
+    let outageMs = 0;
     for (const { index, rule, ruleKey } of this.#outages.filter((each) =>
       each.applies(robot, sinceStartMs),
     )) {
@@ -87,13 +93,13 @@ export class StoreFaults {
       this.#draws.select(ruleKey);
       const intoMs = (sinceStartMs + this.#draws.next() * everyMs) % everyMs;
       if (intoMs >= forMs) continue;
-      this.#note(index);
-      awayMs = Math.max(awayMs, Math.min(forMs - intoMs, untilMs - sinceStartMs));
+      this.#recordFiring(index);
+      outageMs = Math.max(outageMs, Math.min(forMs - intoMs, untilMs - sinceStartMs));
     }
-    return awayMs;
+    return outageMs;
   }
 
-  /** Whether one of the rules hits; the first that does decides alone. */
+  /** Returns whether any of the rules fires. Only the first to fire is recorded. */
   #hits(
     rules: readonly RobotRule<RuleOf<"claim-reply-loss" | "write-error">>[],
     robot: number,
@@ -105,7 +111,7 @@ export class StoreFaults {
       this.#draws.select(robotRule.ruleKey, this.#keys[robot], attempt);
       return this.#draws.next() < robotRule.rule.rate;
     });
-    if (hit !== undefined) this.#note(hit.index);
+    if (hit !== undefined) this.#recordFiring(hit.index);
     return hit !== undefined;
   }
 }

@@ -1,83 +1,88 @@
 /**
- * Ticks under a fault plan: left out, repeated or late.
+ * Skips, repeats or delays ticks according to a fault plan.
  *
  * @module
  */
 import { hash32, KeyedRandom } from "../engine/random.ts";
 import { type RobotRule, robotRulesOf } from "./robot_rules.ts";
-import type { NoteFiring } from "./fate.ts";
+import type { RecordFiring } from "./outcome.ts";
 import type { FaultPlan, RuleOf } from "./plan.ts";
 
-/** What becomes of a tick. */
-export interface TickFate {
-  /** How often the robot ticks, one directly after the other; 0: the tick is left out. */
+/** The faults applied to one tick. */
+export interface TickOutcome {
+  /** Number of back-to-back ticks to run; 0 skips the tick. */
   readonly ticks: number;
-  /** How much later. */
+  /** Delay before the tick runs. */
   readonly delayMs: number;
 }
 
-/** The fate of most ticks: always this one object. */
-export const ON_TIME: TickFate = { ticks: 1, delayMs: 0 };
+/** Shared outcome for unaffected ticks. */
+export const ON_TIME: TickOutcome = { ticks: 1, delayMs: 0 };
 
-const LEFT_OUT: TickFate = { ticks: 0, delayMs: 0 };
+const SKIPPED: TickOutcome = { ticks: 0, delayMs: 0 };
 
-/** Rules about ticks, for all robots of a run; robots are places in the run's order. */
+/** Applies tick rules. Robots are addressed by index. */
 export class TickFaults {
-  /** Whether every tick comes on time. */
+  /** Whether the plan has no tick rules. */
   readonly idle: boolean;
   readonly #losses: readonly RobotRule<RuleOf<"tick-loss">>[];
   readonly #bursts: readonly RobotRule<RuleOf<"tick-burst">>[];
   readonly #jitters: readonly RobotRule<RuleOf<"tick-jitter">>[];
   readonly #draws: KeyedRandom;
   readonly #keys: readonly number[];
-  readonly #note: NoteFiring;
+  readonly #recordFiring: RecordFiring;
 
   /**
-   * @param seed Used when the plan has none.
+   * @param seed Default seed for a plan without one.
    * @param robots All robots of the run, in order.
    */
-  constructor(plan: FaultPlan, seed: string, robots: readonly string[], note: NoteFiring) {
+  constructor(
+    plan: FaultPlan,
+    seed: string,
+    robots: readonly string[],
+    recordFiring: RecordFiring,
+  ) {
     this.#losses = robotRulesOf(plan, robots, "tick-loss");
     this.#bursts = robotRulesOf(plan, robots, "tick-burst");
     this.#jitters = robotRulesOf(plan, robots, "tick-jitter");
     this.idle = this.#losses.length + this.#bursts.length + this.#jitters.length === 0;
     this.#draws = new KeyedRandom(plan.seed ?? seed);
     this.#keys = this.idle ? [] : robots.map((robot) => hash32(robot));
-    this.#note = note;
+    this.#recordFiring = recordFiring;
   }
 
   /**
-   * Decides about a tick. The first rule that leaves it out decides alone; otherwise they add up.
+   * Decides the outcome of a tick. The first rule that skips it wins; otherwise effects accumulate.
    *
-   * @param tick A number that no other tick of this robot has.
+   * @param tick Tick number, unique per robot.
    */
-  fate(robot: number, tick: number, sinceStartMs: number): TickFate {
+  decide(robot: number, tick: number, sinceStartMs: number): TickOutcome {
     if (this.idle) return ON_TIME;
     for (const robotRule of this.#losses) {
       if (!robotRule.applies(robot, sinceStartMs)) continue;
-      if (this.#drawn(robotRule.ruleKey, robot, tick) >= robotRule.rule.rate) continue;
-      this.#note(robotRule.index);
-      return LEFT_OUT;
+      if (this.#draw(robotRule.ruleKey, robot, tick) >= robotRule.rule.rate) continue;
+      this.#recordFiring(robotRule.index);
+      return SKIPPED;
     }
     let ticks = 1;
     for (const robotRule of this.#bursts) {
       if (!robotRule.applies(robot, sinceStartMs)) continue;
-      if (this.#drawn(robotRule.ruleKey, robot, tick) >= robotRule.rule.rate) continue;
-      this.#note(robotRule.index);
+      if (this.#draw(robotRule.ruleKey, robot, tick) >= robotRule.rule.rate) continue;
+      this.#recordFiring(robotRule.index);
       ticks += robotRule.rule.copies;
     }
     let delayMs = 0;
     for (const robotRule of this.#jitters) {
       if (!robotRule.applies(robot, sinceStartMs)) continue;
-      const lateMs = this.#drawn(robotRule.ruleKey, robot, tick) * robotRule.rule.jitterMs;
+      const lateMs = this.#draw(robotRule.ruleKey, robot, tick) * robotRule.rule.jitterMs;
       if (lateMs === 0) continue;
-      this.#note(robotRule.index);
+      this.#recordFiring(robotRule.index);
       delayMs += lateMs;
     }
     return ticks === 1 && delayMs === 0 ? ON_TIME : { ticks, delayMs };
   }
 
-  #drawn(ruleKey: number, robot: number, tick: number): number {
+  #draw(ruleKey: number, robot: number, tick: number): number {
     this.#draws.select(ruleKey, this.#keys[robot], tick);
     return this.#draws.next();
   }

@@ -8,26 +8,27 @@ import type { Body } from "./message.ts";
 import { isRpcError, RpcError } from "./message.ts";
 import type { Content, KeyValue } from "./node.ts";
 
-/** Asks a service and waits for its answer. */
+/** Sends a request to a service and resolves with the response. */
 export type RequestFn = (content: Content) => Promise<Body>;
 
-export function keyValue(ask: RequestFn): KeyValue {
+/** Creates a client for a key-value service. */
+export function keyValue(request: RequestFn): KeyValue {
   return {
-    async read(key, ...otherwise) {
+    async read(key, ...fallback) {
       try {
-        const { value } = await ask({ type: "read", key });
+        const { value } = await request({ type: "read", key });
         return value;
       } catch (error) {
-        if (otherwise.length > 0 && isRpcError(error, "key-does-not-exist")) return otherwise[0];
+        if (fallback.length > 0 && isRpcError(error, "key-does-not-exist")) return fallback[0];
         throw error;
       }
     },
     async write(key, value) {
-      await ask({ type: "write", key, value });
+      await request({ type: "write", key, value });
     },
     async compareAndSet(key, from, to, { create = false } = {}) {
       try {
-        await ask({ type: "cas", key, from, to, create_if_not_exists: create });
+        await request({ type: "cas", key, from, to, create_if_not_exists: create });
         return true;
       } catch (error) {
         if (isRpcError(error, "precondition-failed")) return false;
@@ -38,8 +39,9 @@ export function keyValue(ask: RequestFn): KeyValue {
   };
 }
 
-export async function timestamp(ask: RequestFn): Promise<number> {
-  const { ts } = await ask({ type: "ts" });
+/** Requests a timestamp from the timestamp oracle. */
+export async function timestamp(request: RequestFn): Promise<number> {
+  const { ts } = await request({ type: "ts" });
   if (typeof ts === "number") return ts;
-  throw new RpcError("crash", `lin-tso must answer with a number: got ${stringifyJson(ts)}`);
+  throw new RpcError("crash", `lin-tso timestamp must be a number, got ${stringifyJson(ts)}`);
 }

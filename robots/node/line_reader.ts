@@ -1,26 +1,26 @@
 /**
- * Splits a stream of bytes into lines. Whole chunks are decoded at once, and a line that never ends takes
- * bounded memory.
+ * Splits a byte stream into lines. Decodes a chunk at a time and bounds the memory used by an
+ * unterminated line.
  *
  * @module
  */
 import { isUtf8 } from "node:buffer";
 
-/** Called for each line in order; the first is number 1. */
+/** Callbacks invoked for each line in order. Line numbers start at 1. */
 export interface LineHandlers {
-  /** A line without its end (`\n` or `\r\n`). */
+  /** Receives a line without its terminator (`\n` or `\r\n`). */
   line(text: string, number: number): void;
-  /** A line that is not UTF-8, or the beginning of one that is too long. */
+  /** Receives a line that is not valid UTF-8, or a prefix of a line that is too long. */
   bad(text: string, number: number, reason: string): void;
 }
 
 const LINE_END = 0x0a;
 
-/** Of a line that is too long: enough to show. */
-const BEGINNING_BYTES = 1024;
+/** Size of the prefix reported for an oversized line. */
+const PREVIEW_BYTES = 1024;
 
-/** Room for the first half of a line; it doubles when it is full. */
-const REST_BYTES_FIRST = 1024;
+/** Initial size of the partial-line buffer, which doubles when full. */
+const INITIAL_BUFFER_BYTES = 1024;
 
 const REPLACEMENT = "\ufffd";
 
@@ -28,49 +28,52 @@ export class LineReader {
   readonly #handlers: LineHandlers;
   readonly #bytesMax: number;
   #lines = 0;
-  /** The beginning of a line whose end has not come yet. */
-  #rest = Buffer.alloc(0);
-  #restBytes = 0;
+  /** Buffer for the current unterminated line. */
+  #partial = Buffer.alloc(0);
+  #partialBytes = 0;
   /** The current line is too long: skip to its end. */
   #isSkipping = false;
 
-  /** @param bytesMax Limits lines that arrive in several chunks; one within a chunk is in memory anyway. */
+  /**
+   * @param bytesMax Size limit for lines that span chunks. A line within one chunk is already in
+   *   memory.
+   */
   constructor(handlers: LineHandlers, bytesMax: number) {
     this.#handlers = handlers;
     this.#bytesMax = bytesMax;
   }
 
-  /** Takes the next bytes and calls the handlers for every line that ends in them. */
+  /** Consumes a chunk and calls the handlers for each line that it completes. */
   push(chunk: Buffer): void {
     const end = chunk.lastIndexOf(LINE_END) + 1;
     let from = 0;
-    if (end > 0 && (this.#isSkipping || this.#restBytes > 0)) {
+    if (end > 0 && (this.#isSkipping || this.#partialBytes > 0)) {
       from = chunk.indexOf(LINE_END) + 1;
-      this.#keep(chunk.subarray(0, from));
+      this.#append(chunk.subarray(0, from));
       this.end();
     }
     if (from < end) this.#split(chunk.subarray(from, end));
-    if (end < chunk.length) this.#keep(chunk.subarray(end));
+    if (end < chunk.length) this.#append(chunk.subarray(end));
   }
 
-  /** The beginning of what has come since the last end of a line. */
+  /** A prefix of the current unterminated line. */
   get unfinished(): string {
-    return this.#rest.subarray(0, Math.min(this.#restBytes, BEGINNING_BYTES)).toString();
+    return this.#partial.subarray(0, Math.min(this.#partialBytes, PREVIEW_BYTES)).toString();
   }
 
-  /** The stream has ended: what is left counts as a line. */
+  /** Ends the stream, emitting any buffered bytes as a final line. */
   end(): void {
-    const { buffer, byteOffset } = this.#rest;
-    const bytes = Buffer.from(buffer, byteOffset, this.#restBytes);
+    const { buffer, byteOffset } = this.#partial;
+    const bytes = Buffer.from(buffer, byteOffset, this.#partialBytes);
     this.#isSkipping = false;
-    this.#rest = Buffer.alloc(0);
-    this.#restBytes = 0;
+    this.#partial = Buffer.alloc(0);
+    this.#partialBytes = 0;
     if (bytes.length > 0) this.#split(bytes);
   }
 
   #split(bytes: Buffer): void {
     const text = bytes.toString();
-    // The quick check first: most text is ASCII.
+    // Do the cheap check first, because most input is ASCII.
     if (text.includes(REPLACEMENT) && !isUtf8(bytes)) {
       this.#splitBytes(bytes);
       return;
@@ -83,7 +86,7 @@ export class LineReader {
     if (from < text.length) this.#line(text, from, text.length);
   }
 
-  /** Line by line, to tell those that are not UTF-8 from the others. */
+  /** Decodes line by line to find the lines that are not valid UTF-8. */
   #splitBytes(bytes: Buffer): void {
     for (let from = 0; from < bytes.length;) {
       const end = bytes.indexOf(LINE_END, from);
@@ -100,24 +103,24 @@ export class LineReader {
     this.#handlers.line(text.slice(from, to), ++this.#lines);
   }
 
-  #keep(piece: Buffer): void {
+  #append(piece: Buffer): void {
     if (this.#isSkipping) return;
-    const bytes = this.#restBytes + piece.length;
+    const bytes = this.#partialBytes + piece.length;
     if (bytes > this.#bytesMax) {
-      const beginning = this.#rest.subarray(0, Math.min(this.#restBytes, BEGINNING_BYTES));
-      const text = Buffer.concat([beginning, piece.subarray(0, BEGINNING_BYTES)]).toString();
+      const prefix = this.#partial.subarray(0, Math.min(this.#partialBytes, PREVIEW_BYTES));
+      const text = Buffer.concat([prefix, piece.subarray(0, PREVIEW_BYTES)]).toString();
       this.#isSkipping = true;
-      this.#rest = Buffer.alloc(0);
-      this.#restBytes = 0;
+      this.#partial = Buffer.alloc(0);
+      this.#partialBytes = 0;
       this.#handlers.bad(text, ++this.#lines, `must have at most ${this.#bytesMax} bytes`);
       return;
     }
-    if (bytes > this.#rest.length) {
-      const larger = Buffer.allocUnsafeSlow(Math.max(REST_BYTES_FIRST, 2 * bytes));
-      this.#rest.copy(larger, 0, 0, this.#restBytes);
-      this.#rest = larger;
+    if (bytes > this.#partial.length) {
+      const larger = Buffer.allocUnsafeSlow(Math.max(INITIAL_BUFFER_BYTES, 2 * bytes));
+      this.#partial.copy(larger, 0, 0, this.#partialBytes);
+      this.#partial = larger;
     }
-    piece.copy(this.#rest, this.#restBytes);
-    this.#restBytes = bytes;
+    piece.copy(this.#partial, this.#partialBytes);
+    this.#partialBytes = bytes;
   }
 }

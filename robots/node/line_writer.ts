@@ -1,24 +1,28 @@
 /**
- * Writes lines into a stream in order: all lines of one event-loop turn in one write, one write at a time.
+ * Writes lines to a stream in order, batching each event-loop turn into one write, with one write
+ * in flight at a time.
  *
  * @module
  */
 import type { Writable } from "node:stream";
 
-/** Backpressure begins here: more than one write takes, little beside any memory. */
+/** Backpressure threshold: larger than a typical write, but negligible in memory. */
 const PRESSURE_CHARS = 2 ** 20;
 
-/** Beyond this the reader counts as gone: a quarter of what V8 holds in a string. */
+/**
+ * Buffer limit, beyond which the reader is considered dead. A quarter of V8's maximum string
+ * length.
+ */
 const PENDING_CHARS_MAX = 2 ** 27;
 
-/** Hears how the stream does. */
+/** Callbacks for backpressure and errors. */
 export interface WriterEvents {
-  /** More waits than should. */
-  pressed(): void;
-  /** It may go on. */
-  relieved(): void;
-  /** Nothing can be written any more. */
-  failed(error: NodeJS.ErrnoException): void;
+  /** Called when buffered output exceeds the backpressure threshold. */
+  onBackpressure(): void;
+  /** Called when backpressure ends. */
+  onDrain(): void;
+  /** Called when the stream fails permanently. */
+  onError(error: NodeJS.ErrnoException): void;
 }
 
 export class LineWriter {
@@ -27,7 +31,7 @@ export class LineWriter {
   #pending = "";
   #isScheduled = false;
   #isWriting = false;
-  #isPressed = false;
+  #hasBackpressure = false;
   #hasFailed = false;
 
   constructor(stream: Writable, events: WriterEvents) {
@@ -43,15 +47,15 @@ export class LineWriter {
       if (!this.#isScheduled) setImmediate(this.#next);
       this.#isScheduled = true;
     } else if (this.#pending.length > PENDING_CHARS_MAX) {
-      const waiting = `${this.#pending.length} characters wait`;
-      this.#fail(new Error(`cannot write because somebody must read it: ${waiting}`));
-    } else if (this.#pending.length > PRESSURE_CHARS && !this.#isPressed) {
-      this.#isPressed = true;
-      this.#events.pressed();
+      const waiting = `${this.#pending.length} characters buffered`;
+      this.#fail(new Error(`cannot write output: the reader has stalled with ${waiting}`));
+    } else if (this.#pending.length > PRESSURE_CHARS && !this.#hasBackpressure) {
+      this.#hasBackpressure = true;
+      this.#events.onBackpressure();
     }
   }
 
-  /** Hands on what waits, whatever the stream says. */
+  /** Writes all buffered lines, ignoring backpressure. */
   flush(): void {
     if (this.#pending !== "") this.#stream.write(this.#pending);
     this.#pending = "";
@@ -63,16 +67,16 @@ export class LineWriter {
     const text = this.#pending;
     this.#pending = "";
     this.#isWriting = true;
-    this.#stream.write(text, this.#written);
+    this.#stream.write(text, this.#onWritten);
   };
 
-  readonly #written = (error?: Error | null): void => {
+  readonly #onWritten = (error?: Error | null): void => {
     this.#isWriting = false;
-    // The stream tells of its errors itself.
+    // Write errors are handled through the stream's `error` event.
     if (error || this.#hasFailed) return;
-    if (this.#isPressed) {
-      this.#isPressed = false;
-      this.#events.relieved();
+    if (this.#hasBackpressure) {
+      this.#hasBackpressure = false;
+      this.#events.onDrain();
     }
     this.#next();
   };
@@ -81,6 +85,6 @@ export class LineWriter {
     if (this.#hasFailed) return;
     this.#hasFailed = true;
     this.#pending = "";
-    this.#events.failed(error);
+    this.#events.onError(error);
   };
 }

@@ -10,12 +10,12 @@ export type LoadedProgram =
   | { readonly ok: true; readonly program: NodeProgram }
   | Extract<ImportedDefault, { ok: false }>;
 
-/** Imports the module at `path`, seen from the working directory; its default export is the program. */
+/** Imports the default export of the module at `path`, relative to the working directory. */
 export async function loadProgram(path: string): Promise<LoadedProgram> {
   const imported = await importDefault(path);
   if (!imported.ok) return imported;
   const { value: program } = imported;
   if (typeof program === "function") return { ok: true, program: program as NodeProgram };
   const got = program === undefined ? "none" : typeof program;
-  return { ok: false, problem: `its default export must be a function (node) => …: got ${got}` };
+  return { ok: false, problem: `the default export must be a function (node) => …, got ${got}` };
 }

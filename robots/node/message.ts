@@ -1,33 +1,38 @@
 /**
- * Messages of Maelstrom's protocol (doc/protocol.md of jepsen-io/maelstrom): one JSON object a line,
- * with a sender, a receiver and a body.
+ * Maelstrom protocol messages (doc/protocol.md in jepsen-io/maelstrom): one JSON object per line,
+ * with a source, a destination and a body.
  *
  * @module
  */
 
 import type { JsonNumber } from "../engine/json.ts";
 
-/** What a body holds besides the fields of the protocol. */
+/** Application-defined fields of a message body. */
 export interface Fields {
   readonly [field: string]: unknown;
 }
 
-/** What is told: a type, and whatever this type has. */
+/** A message body: the protocol fields plus the application fields `B`. */
 export type Body<B extends object = Fields> = {
+  /** The message type, such as `read`. */
   readonly type: string;
-  /** Set when an answer is wanted: the answer names it as `in_reply_to`. */
+  /** Request ID, set when a response is expected. The response echoes it as `in_reply_to`. */
   readonly msg_id?: JsonNumber;
+  /** In a response, the `msg_id` of the request. */
   readonly in_reply_to?: JsonNumber;
 } & Readonly<B>;
 
-/** A message on its way from one node, client or service to another. */
+/** A message between nodes, clients or services. */
 export interface Message<B extends object = Fields> {
+  /** The sender's ID. */
   readonly src: string;
+  /** The receiver's ID. */
   readonly dest: string;
+  /** The message type and payload. */
   readonly body: Body<B>;
 }
 
-/** Error codes of the protocol by name. Those from 1000 on are free for programs. */
+/** Protocol error codes by name. Codes of 1000 and above are available to applications. */
 export const ERROR_CODES = {
   timeout: 0,
   "node-not-found": 1,
@@ -42,45 +47,50 @@ export const ERROR_CODES = {
   "txn-conflict": 30,
 } as const;
 
+/** The name of a protocol error, such as `"timeout"`. */
 export type ErrorName = keyof typeof ERROR_CODES;
 
-/** Errors that leave open whether the request took effect, as do unknown codes. */
+/**
+ * Errors after which the request may or may not have taken effect. Unknown codes are also
+ * indefinite.
+ */
 const INDEFINITE: readonly number[] = [ERROR_CODES.timeout, ERROR_CODES.crash];
 
 const NAMES = new Map<number, string>(
   Object.entries(ERROR_CODES).map(([name, code]) => [code, name]),
 );
 
-/** What the protocol calls a code; `unknown` for those of programs. */
+/** Returns the protocol's name for an error code, or `unknown` for an application code. */
 export function errorName(code: number): string {
   return NAMES.get(code) ?? "unknown";
 }
 
-/** Whether a request that ended so was certainly not carried out. */
+/** Returns whether an error code guarantees that the request did not take effect. */
 export function isDefinite(code: number): boolean {
   return NAMES.has(code) && !INDEFINITE.includes(code);
 }
 
-/** A request that failed: thrown by a handler it is sent as the answer, and `rpc` rejects with it. */
+/** A failed request. A handler throws it to send an error response, and `rpc` rejects with it. */
 export class RpcError extends Error {
   override readonly name = "RpcError";
-  /** A number of the protocol, or from 1000 on one of the program. */
+  /** A value from {@linkcode ERROR_CODES}, or an application code of 1000 or above. */
   readonly code: number;
 
+  /** Creates an error from a name or code. `text` is the message and defaults to `error`. */
   constructor(error: ErrorName | number, text: string = String(error)) {
     super(text);
     this.code = codeOf(error);
   }
 
-  /** Whether the request was certainly not carried out. */
+  /** Whether the request definitely did not take effect. */
   get definite(): boolean {
     return isDefinite(this.code);
   }
 }
 
 /**
- * Whether something that was caught is an {@linkcode RpcError}, and if asked, this one. It goes by its
- * looks: a program may have got the class from another copy of this file.
+ * Returns whether `caught` is an {@linkcode RpcError}, with the code `error` if given. The check is
+ * structural, because a program may have loaded another copy of this module.
  */
 export function isRpcError(caught: unknown, error?: ErrorName | number): caught is RpcError {
   if (!(caught instanceof Error) || caught.name !== "RpcError" || !("code" in caught)) return false;

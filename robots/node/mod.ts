@@ -1,6 +1,6 @@
 /**
- * What people who write nodes import, as `hearsay/node`. Mostly that is one type, which is gone when the
- * program runs, so a program needs nothing at its side:
+ * `hearsay/node`: the API for writing nodes that speak Maelstrom's protocol. Most programs import
+ * only the `Node` type and so have no runtime dependency:
  *
  * ```ts
  * import type { Node } from "hearsay/node";
@@ -16,18 +16,20 @@
  * }
  * ```
  *
- * Whole numbers beyond 2^53 are a `bigint` in what is read, and may be in what is sent; all others are a
- * `number`. So they are exact, and equal ones are `===`. {@linkcode stringifyJson} writes them.
+ * Integers beyond 2^53 are received as `bigint` and may be sent as `bigint`; all other numbers are
+ * `number`. Integers are therefore exact and comparable with `===`. Serialize them with
+ * {@linkcode stringifyJson}.
  *
- * `hearsay node ./counter.ts` runs it on stdin and stdout. A life of a node can be driven by hand, too:
+ * `hearsay node ./counter.ts` runs a program on stdin and stdout. Tests can also drive a node
+ * directly with {@linkcode NodeRuntime}.
  *
  * @example
  * ```ts
- * import { LivingNode, type Node } from "./mod.ts";
+ * import { NodeRuntime, type Node } from "./mod.ts";
  * function echo(node: Node): void {
  *   node.on("echo", ({ body }) => ({ type: "echo_ok", echo: body.echo }));
  * }
- * const node = new LivingNode(echo, {
+ * const node = new NodeRuntime(echo, {
  *   args: [],
  *   nowMs: () => 0,
  *   random: () => 0.5,
@@ -38,7 +40,7 @@
  *     // c1 {"type":"echo_ok","echo":"hi","in_reply_to":2}
  *   },
  *   log: (text) => console.error(text),
- *   broke: (error) => console.error(error),
+ *   onError: (error) => console.error(error),
  * });
  * const init = { type: "init", msg_id: 1, node_id: "n1", node_ids: ["n1"] };
  * node.receive({ src: "c1", dest: "n1", body: init });
@@ -48,7 +50,7 @@
  * @module
  */
 export { type Json, type JsonNumber, parseJson, stringifyJson } from "../engine/json.ts";
-export { LivingNode, type NodeEnvironment } from "./living_node.ts";
+export { NodeRuntime, type NodeEnvironment } from "./node_runtime.ts";
 export {
   type Body,
   ERROR_CODES,
@@ -59,6 +61,16 @@ export {
   type Message,
   RpcError,
 } from "./message.ts";
-export type { Answer, Cancel, Content, Handler, KeyValue, Node, NodeProgram } from "./node.ts";
+export type {
+  HandlerResult,
+  Cancel,
+  Content,
+  Handler,
+  KeyValue,
+  Node,
+  NodeProgram,
+} from "./node.ts";
 export type { Disk, DiskRecord } from "../storage/disk_contract.ts";
+export { StorageCorruptError, StorageUnavailableError } from "../storage/errors.ts";
+export { InvalidTypeError, InvalidValueError } from "../errors.ts";
 export { runOnStdio, type StdioOptions } from "./stdio.ts";

@@ -1,41 +1,50 @@
 /**
- * The interface between a node's program and its environment. The same program runs on stdin and stdout in
- * real time, under Maelstrom too, and in virtual time, where the same seed gives the same run. For that it
- * must take time, randomness and timers from here only, and keep its state inside its function.
+ * The API available to node programs. The same program runs in real time on stdin and stdout,
+ * including under Maelstrom, and deterministically in virtual time. To stay deterministic, it must
+ * get time, randomness and timers only from this API and keep all state inside its function.
  *
  * @module
  */
 import type { JsonNumber } from "../engine/json.ts";
 import type { Body, ErrorName, Fields, Message, RpcError } from "./message.ts";
-import type { Cancel } from "../engine/surroundings.ts";
+import type { Cancel } from "../engine/environment.ts";
 import type { Disk } from "../storage/disk_contract.ts";
 
 export type { Cancel };
 
-/** An answer in the making: its type and fields. Message ids are the node's business. */
+/** An outgoing message body. The runtime adds `msg_id` and `in_reply_to`. */
 export interface Content extends Fields {
+  /** The message type, such as `read_ok`. */
   readonly type: string;
 }
 
-/** What a handler gives: the answer, or nothing when it answers later or never. */
-export type Answer = Content | void | Promise<Content | void>;
+/** A handler's return value: the response, or nothing to respond later or not at all. */
+export type HandlerResult = Content | void | Promise<Content | void>;
 
-export type Handler<B extends object = Fields> = (request: Message<B>) => Answer;
+/** A request handler, registered with {@linkcode Node.on}. */
+export type Handler<B extends object = Fields> = (request: Message<B>) => HandlerResult;
 
-/** A store of another service or of Maelstrom's: `lin-kv`, `seq-kv` or `lww-kv`. */
+/** A client for a key-value service such as Maelstrom's `lin-kv`, `seq-kv` or `lww-kv`. */
 export interface KeyValue {
   /**
-   * The value of a key.
+   * Reads the value of `key`.
    *
-   * @param otherwise What a key that does not exist has.
-   * @throws RpcError 20 (key-does-not-exist) without `otherwise`; 0 (timeout) when no answer comes.
+   * @param fallback Returned if the key does not exist.
+   * @throws RpcError 20 (key-does-not-exist) if there is no `fallback`, or 0 (timeout).
    */
-  read(key: string | JsonNumber, otherwise?: unknown): Promise<unknown>;
+  read(key: string | JsonNumber, fallback?: unknown): Promise<unknown>;
+  /**
+   * Sets `key` to `value`.
+   *
+   * @throws RpcError 0 (timeout), in which case the write may still have taken effect.
+   */
   write(key: string | JsonNumber, value: unknown): Promise<void>;
   /**
-   * Sets a key from one value to another.
+   * Atomically sets `key` to `to` if its value is `from`.
    *
-   * @returns Whether it was so; false when it had another value (22) or does not exist (20).
+   * @param options Set `create` to create a missing key (default false).
+   * @returns False if the key has another value (22) or does not exist (20), otherwise true.
+   * @throws RpcError 0 (timeout), in which case the write may still have taken effect.
    */
   compareAndSet(
     key: string | JsonNumber,
@@ -45,69 +54,97 @@ export interface KeyValue {
   ): Promise<boolean>;
 }
 
+/** A program's access to messaging, timers, storage and services. */
 export interface Node {
-  /** Its own name, such as `n0`. */
+  /** This node's ID, such as `n0`. */
   readonly id: string;
-  /** All nodes, itself too, in the order in which they were named. */
+  /** IDs of all nodes, including this one, in the order given by `init`. */
   readonly ids: readonly string[];
-  /** All but itself. */
+  /** IDs of all other nodes. */
   readonly peers: readonly string[];
-  /** What stands behind `--` on the command line. */
+  /** The command-line arguments after `--`. */
   readonly args: readonly string[];
-  /** What the next life of this node will find when this one is killed. */
+  /** Storage that survives restarts. */
   readonly disk: Disk;
 
   /**
-   * Handles requests of a type. What the handler returns is the answer; an `RpcError` that it throws
-   * is the answer, too; any other error ends the node. A second handler replaces the first. A request
-   * without a message id gets no answer. `init` and answers never come here.
+   * Registers the handler for a message type, replacing any previous one. The handler's return
+   * value or thrown `RpcError` is sent as the response; any other error crashes the node. Messages
+   * without a `msg_id` get no response. Handlers never receive `init` or responses.
    */
   on<B extends object = Fields>(type: string, handler: Handler<B>): void;
   /**
-   * Answers by hand, perhaps later. Whoever asked hears only the first answer, and a client none that comes
-   * after 4.5 s: it is about to give up, and Maelstrom never again reads from a node that answers one that
-   * is gone.
+   * Responds to `request` explicitly, possibly after the handler has returned. The requester uses
+   * only the first response. Responses to clients are dropped after 4.5 s, because Maelstrom stops
+   * reading from a node that replies to a client that has timed out.
    */
-  reply(request: Message<object>, answer: Content): void;
-  /** Sends without waiting for anything. It may get lost. */
+  reply(request: Message<object>, response: Content): void;
+  /**
+   * Sends a one-way message to `to`. Delivery is not guaranteed.
+   *
+   * @throws InvalidTypeError if `to` or `content.type` is not a string.
+   */
   send(to: string, content: Content): void;
   /**
-   * Sends a request and waits for the answer. An uncaught failure ends the node.
+   * Sends a request to `to` and resolves with the response. An unhandled rejection crashes the
+   * node.
    *
-   * @param timeoutMs After which it rejects. @default 1000
-   * @throws RpcError the answer's, or 0 (timeout).
+   * @param timeoutMs Timeout in milliseconds (default 1000).
+   * @throws RpcError with the code of an error response, or 0 (timeout).
    */
   rpc<B extends object = Fields>(
     to: string,
     content: Content,
     timeoutMs?: number,
   ): Promise<Body<B>>;
-  /** What a handler throws to answer with an error: `throw node.error("abort", "it is too late")`. */
+  /**
+   * Creates an error that a handler can throw as its response:
+   * `throw node.error("abort", "conflict")`.
+   */
   error(error: ErrorName | number, text?: string): RpcError;
-  /** Whether something that was caught is such an error, and if asked, this one. */
+  /** Returns whether `caught` is an `RpcError`, with the code `error` if given. */
   isError(caught: unknown, error?: ErrorName | number): caught is RpcError;
   /**
-   * Calls `action` again and again, first after one period, whether or not it has come to an end. A
-   * node that was paused leaves out what it missed.
+   * Calls `action` every `periodMs` milliseconds, starting after one period, without waiting for
+   * the previous call to finish. Calls missed during a pause are skipped.
    *
-   * @param periodMs At least 1.
+   * @returns A function that cancels the timer.
+   * @throws InvalidValueError if `periodMs` is less than 1.
    */
   every(periodMs: number, action: () => void | Promise<void>): Cancel;
+  /**
+   * Calls `action` once after `delayMs` milliseconds. A negative delay counts as 0.
+   *
+   * @returns A function that cancels the timer.
+   * @throws InvalidValueError if `delayMs` is not a number.
+   */
   after(delayMs: number, action: () => void | Promise<void>): Cancel;
+  /** Resolves after `ms` milliseconds. */
   sleep(ms: number): Promise<void>;
-  /** Milliseconds since some moment; they never go back. Nodes may disagree. */
+  /**
+   * Returns monotonic time in milliseconds. The origin is arbitrary and may differ between nodes.
+   */
   now(): number;
-  /** A number uniform in [0, 1). */
+  /** Returns a uniform random number in [0, 1). */
   random(): number;
-  /** A line for people, on stderr. */
+  /** Writes one log line to stderr. */
   log(text: string): void;
+  /**
+   * Returns a client for the key-value service named `service`.
+   *
+   * @param timeoutMs Timeout per request in milliseconds (default 1000).
+   */
   kv(service: "lin-kv" | "seq-kv" | "lww-kv" | (string & {}), timeoutMs?: number): KeyValue;
-  /** A timestamp of `lin-tso`: greater than all that were given before. */
+  /**
+   * Requests a timestamp from `lin-tso`, greater than every timestamp issued before.
+   *
+   * @throws RpcError 0 (timeout) after 1000 ms.
+   */
   timestamp(): Promise<number>;
 }
 
 /**
- * A node's program: called once in each life of the node, as soon as it knows its name. Requests wait
- * until it is through, so what goes on for ever belongs into `every`.
+ * A node's entry point, called on each start once `init` arrives. Requests are buffered until it
+ * returns or resolves, so use `every` for ongoing work.
  */
 export type NodeProgram = (node: Node) => void | Promise<void>;

@@ -1,21 +1,21 @@
 /**
- * The options of a challenge's program, from what stands behind `--` on the command line.
+ * Parses a node program's options from the command-line arguments after `--`.
  *
  * @module
  */
 import { parseArgs } from "node:util";
 import { stringifyJson } from "../engine/json.ts";
-import { HelpWanted, OptionsError } from "./options_error.ts";
+import { HelpRequested, OptionsError } from "./options_error.ts";
 
-/** How the text of an option is read. */
+/** The definition of a command-line option. */
 export interface Option<T> {
-  readonly otherwise: T;
-  /** What it must be, in words: `a whole number from 0 to 9`. */
-  readonly must: string;
-  /** What it is for, in a line. */
-  readonly what: string;
-  /** `undefined` when the text is none. */
-  readonly read: (text: string) => T | undefined;
+  readonly defaultValue: T;
+  /** The accepted values, for help and errors: `an integer from 0 to 9`. */
+  readonly expected: string;
+  /** One-line help text. */
+  readonly description: string;
+  /** Parses a value, returning `undefined` if it is invalid. */
+  readonly parse: (text: string) => T | undefined;
 }
 
 type Options = Readonly<Record<string, Option<unknown>>>;
@@ -24,72 +24,75 @@ export type Values<O extends Options> = {
   readonly [Name in keyof O]: O[Name] extends Option<infer T> ? T : never;
 };
 
-/** A whole number of at least `min` and at most `max`. */
-export function wholeNumber(
-  otherwise: number,
+/** Defines an integer option from `min` to `max` inclusive. */
+export function integerOption(
+  defaultValue: number,
   min: number,
   max: number,
-  what = "",
+  description = "",
 ): Option<number> {
   return {
-    otherwise,
-    must: `a whole number from ${min} to ${max}`,
-    what,
-    read: (text) => {
+    defaultValue,
+    expected: `an integer from ${min} to ${max}`,
+    description,
+    parse: (text) => {
       const value = Number(text);
-      const fits = /^\d+$/.test(text) && value >= min && value <= max;
-      return fits ? value : undefined;
+      const isValid = /^\d+$/.test(text) && value >= min && value <= max;
+      return isValid ? value : undefined;
     },
   };
 }
 
-/** One of some words; the first is the default. */
-export function oneOf<const W extends string>(words: readonly [W, ...W[]], what = ""): Option<W> {
+/** Defines an option with a fixed set of choices. The first is the default. */
+export function oneOf<const W extends string>(
+  choices: readonly [W, ...W[]],
+  description = "",
+): Option<W> {
   return {
-    otherwise: words[0],
-    must: words.join(" or "),
-    what,
-    read: (text) => words.find((word) => word === text),
+    defaultValue: choices[0],
+    expected: choices.join(" or "),
+    description,
+    parse: (text) => choices.find((choice) => choice === text),
   };
 }
 
 /**
- * Reads options that each take a value: `--epoch-ms 470` or `--epoch-ms=470`.
+ * Parses options that each take a value: `--epoch-ms 470` or `--epoch-ms=470`.
  *
- * @throws OptionsError in one line when one is unknown or not what it must be, and HelpWanted for `--help`.
+ * @throws OptionsError if an option is unknown or invalid, or HelpRequested for `--help`.
  *
  * @example
  * ```ts
- * import { optionsOf, wholeNumber } from "./options.ts";
- * const options = { "epoch-ms": wholeNumber(470, 0, 60_000, "between two epochs") };
- * console.log(optionsOf(["--epoch-ms", "100"], options)["epoch-ms"]); // 100
+ * import { parseOptions, integerOption } from "./options.ts";
+ * const options = { "epoch-ms": integerOption(470, 0, 60_000, "epoch interval") };
+ * console.log(parseOptions(["--epoch-ms", "100"], options)["epoch-ms"]); // 100
  * ```
  */
-export function optionsOf<O extends Options>(args: readonly string[], options: O): Values<O> {
-  if (args.includes("--help") || args.includes("-h")) throw new HelpWanted(helpOf(options));
-  const texts = textsOf(args, options);
-  const read = Object.entries(options).map(([name, { otherwise, must, read: valueOf }]) => {
-    if (!texts.has(name)) return [name, otherwise] as const;
+export function parseOptions<O extends Options>(args: readonly string[], options: O): Values<O> {
+  if (args.includes("--help") || args.includes("-h")) throw new HelpRequested(formatHelp(options));
+  const texts = rawValues(args, options);
+  const read = Object.entries(options).map(([name, { defaultValue, expected, parse: valueOf }]) => {
+    if (!texts.has(name)) return [name, defaultValue] as const;
     const text = texts.get(name);
     const value = text === undefined ? undefined : valueOf(text);
     if (value === undefined)
       throw new OptionsError(
-        `cannot use --${name} because it must be ${must}: got ${text === undefined ? "nothing" : shown(text)}`,
+        `--${name} must be ${expected}, got ${text === undefined ? "nothing" : quoteIfNeeded(text)}`,
       );
     return [name, value] as const;
   });
-  // Each value was read by the option of its name.
+  // The cast is safe because each value came from the parser of the option with the same name.
   return Object.fromEntries(read) as Values<O>;
 }
 
-/** What was given by name of the option, `undefined` for one at the end without a value. */
-function textsOf(args: readonly string[], options: Options): Map<string, string | undefined> {
+/** Returns raw values by option name. A trailing option without a value maps to `undefined`. */
+function rawValues(args: readonly string[], options: Options): Map<string, string | undefined> {
   const names = Object.keys(options);
   const { tokens } = parseArgs({
-    // Whoever starts a node may have handed on the dashes that stand before its arguments.
+    // The launcher may have forwarded the `--` separator.
     args: args[0] === "--" ? args.slice(1) : [...args],
     options: Object.fromEntries(names.map((name) => [name, { type: "string" as const }])),
-    // What is wrong is told here, in a line of the same form for all.
+    // Report errors ourselves, so that they share one format.
     strict: false,
     tokens: true,
   });
@@ -97,31 +100,36 @@ function textsOf(args: readonly string[], options: Options): Map<string, string 
   for (const token of tokens) {
     if (token.kind === "option" && Object.hasOwn(options, token.name))
       texts.set(token.name, token.value);
-    else throw unknown(args[token.index] ?? "", names);
+    else throw unknownArgument(args[token.index] ?? "", names);
   }
   return texts;
 }
 
-function unknown(got: string, names: readonly string[]): OptionsError {
+function unknownArgument(got: string, names: readonly string[]): OptionsError {
   const known = names.map((name) => `--${name}`).join(" or ");
-  const must = known === "" ? "the program has no options" : `an option must be ${known}`;
-  return new OptionsError(`cannot use the arguments because ${must}: got ${shown(got)}`);
+  const expected = known === "" ? "the program has no options" : `expected ${known}`;
+  return new OptionsError(`unknown argument ${quoteIfNeeded(got)}: ${expected}`);
 }
 
-/** In a line, and with ends that can be seen if there could be a doubt. */
-function shown(text: string): string {
+/** Quotes a value that is empty or contains whitespace or special characters. */
+function quoteIfNeeded(text: string): string {
   return /^[\w.,:=+-]+$/.test(text) ? text : stringifyJson(text);
 }
 
-/** Two columns: the options, and their meaning, values and defaults. */
-function helpOf(options: Options): string {
-  const rows = Object.entries(options).map(([name, { what, must, otherwise, read }]) => {
-    const taken = what === "" ? must : `${what}: ${must}`;
-    // A default that cannot be given is one that the program chooses.
-    const isPlain = read(String(otherwise)) !== undefined;
-    return [`--${name} <value>`, isPlain ? `${taken} [${String(otherwise)}]` : taken] as const;
-  });
-  const all = [...rows, ["-h, --help", "says this"] as const];
+/** Formats help in two columns: the option, then its description, values and default. */
+function formatHelp(options: Options): string {
+  const rows = Object.entries(options).map(
+    ([name, { description, expected, defaultValue, parse }]) => {
+      const details = description === "" ? expected : `${description}: ${expected}`;
+      // Hide a default that is not a valid value: it is a sentinel that lets the program choose.
+      const showsDefault = parse(String(defaultValue)) !== undefined;
+      return [
+        `--${name} <value>`,
+        showsDefault ? `${details} [${String(defaultValue)}]` : details,
+      ] as const;
+    },
+  );
+  const all = [...rows, ["-h, --help", "show this help"] as const];
   const width = Math.max(...all.map(([left]) => left.length));
   return all.map(([left, right]) => `  ${left.padEnd(width)}  ${right}`).join("\n");
 }

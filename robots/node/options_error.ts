@@ -1,15 +1,15 @@
 /**
- * Thrown by a program that cannot start with its arguments.
+ * Errors thrown while parsing a node program's arguments.
  *
  * @module
  */
 
-/** Wrong arguments of a program. The message is one line for the user. */
+/** Invalid program arguments. The message is a single user-facing line. */
 export class OptionsError extends Error {
   override readonly name: string = "OptionsError";
 }
 
-/** They ask what they could be: its message is the answer, a line for each option. */
-export class HelpWanted extends OptionsError {
-  override readonly name = "HelpWanted";
+/** Thrown for `--help`. The message is the help text. */
+export class HelpRequested extends OptionsError {
+  override readonly name = "HelpRequested";
 }

@@ -1,5 +1,5 @@
 /**
- * A line as a message, or what is wrong with it.
+ * Parses one line of Maelstrom's protocol.
  *
  * @module
  */
@@ -8,16 +8,16 @@ import type { Message } from "./message.ts";
 
 export type ParsedMessage =
   | { readonly ok: true; readonly message: Message }
-  /** The problem is one line. */
+  /** `problem` is a single-line error message. */
   | { readonly ok: false; readonly problem: string };
 
-/** Looks at sender, receiver and body; what the body holds is the affair of those who talk. */
+/** Parses a message and validates `src`, `dest` and `body`, but not the body's contents. */
 export function parseMessage(line: string): ParsedMessage {
   let value: unknown;
   try {
     value = parseJson(line);
   } catch (error) {
-    // It quotes the line as it is.
+    // The syntax error quotes the raw input, so mask control characters.
     const problem = (error as SyntaxError).message.replaceAll(/\p{Cc}/gu, "?");
     return { ok: false, problem };
   }

@@ -1,5 +1,5 @@
 /**
- * The open requests of a node until it ends.
+ * Tracks a node's pending RPC requests.
  *
  * @module
  */
@@ -9,17 +9,17 @@ import { ERROR_CODES, RpcError } from "./message.ts";
 import type { Cancel } from "./node.ts";
 
 /**
- * Each life begins to count somewhere below this. A node that was killed may get answers to requests of
- * its life before: they must not look like answers to those of this one.
+ * Upper bound for the random first request ID. A random start keeps responses to requests from
+ * before a restart from matching new requests.
  */
 const FIRST_ID_MAX = 1_000_000;
 
-/** A request on its way. */
-export interface OpenRequest {
-  /** For `msg_id`. */
+/** A request awaiting its response. */
+export interface PendingRequest {
+  /** The value to send as `msg_id`. */
   readonly id: number;
   /** Rejects with an {@linkcode RpcError}. */
-  readonly answer: Promise<Body>;
+  readonly response: Promise<Body>;
 }
 
 interface Waiting {
@@ -33,26 +33,30 @@ export class Requests {
   readonly #waiting = new Map<JsonNumber, Waiting>();
   #lastId: number;
 
-  /** @param luck Uniform in [0, 1). */
-  constructor(luck: number, after: (delayMs: number, action: () => void) => Cancel) {
-    this.#lastId = Math.floor(luck * FIRST_ID_MAX);
+  /** @param random A uniform random number in [0, 1) that selects the first request ID. */
+  constructor(random: number, after: (delayMs: number, action: () => void) => Cancel) {
+    this.#lastId = Math.floor(random * FIRST_ID_MAX);
     this.#after = after;
   }
 
-  /** @param what For people, when no answer comes. */
-  open(what: string, timeoutMs: number): OpenRequest {
+  /**
+   * Registers a request and starts its timeout.
+   *
+   * @param description Identifies the request in the timeout error.
+   */
+  open(description: string, timeoutMs: number): PendingRequest {
     const id = ++this.#lastId;
-    const { promise: answer, resolve, reject } = Promise.withResolvers<Body>();
+    const { promise: response, resolve, reject } = Promise.withResolvers<Body>();
     const cancel = this.#after(timeoutMs, () => {
       this.#waiting.delete(id);
-      reject(new RpcError("timeout", `${what}: no answer within ${timeoutMs} ms`));
+      reject(new RpcError("timeout", `${description}: no response within ${timeoutMs} ms`));
     });
     this.#waiting.set(id, { resolve, reject, cancel });
-    return { id, answer };
+    return { id, response };
   }
 
-  /** Hears an answer. It may be late: given up, heard before, or asked for in an earlier life. */
-  hear(id: JsonNumber, body: Body): void {
+  /** Settles a request with its response. Ignores late, duplicate and pre-restart responses. */
+  settle(id: JsonNumber, body: Body): void {
     const waiting = this.#waiting.get(id);
     if (waiting === undefined) return;
     this.#waiting.delete(id);
@@ -61,7 +65,7 @@ export class Requests {
     else waiting.resolve(body);
   }
 
-  /** No answer will be heard, and none missed. */
+  /** Cancels all timeouts. Pending requests never settle. */
   end(): void {
     for (const { cancel } of this.#waiting.values()) cancel();
     this.#waiting.clear();

@@ -1,6 +1,6 @@
 /**
- * A node as a process: messages on stdin and stdout, one a line, and logs on stderr, in real time. So it
- * runs under `hearsay test`, under Maelstrom, or by hand.
+ * Runs a node as a process in real time, with one message per line on stdin and stdout and logs on
+ * stderr. Works under `hearsay test`, under Maelstrom and interactively.
  *
  * @module
  */
@@ -10,73 +10,78 @@ import { DISK_VARIABLE, FileDisk } from "../storage/file_disk.ts";
 import { stringifyJson } from "../engine/json.ts";
 import { LineReader } from "./line_reader.ts";
 import { LineWriter } from "./line_writer.ts";
-import { LivingNode } from "./living_node.ts";
+import { NodeRuntime } from "./node_runtime.ts";
 import type { NodeProgram } from "./node.ts";
 import { OptionsError } from "./options_error.ts";
 import { parseMessage } from "./parse_message.ts";
 
-/** Time to finish after stdin has ended: the request timeout of Maelstrom's clients. */
+/** Grace period after stdin closes. Matches the request timeout of Maelstrom's clients. */
 const FINISH_MS_MAX = 5000;
 
-/** How long readers of stdout and stderr may take for what is left at the end. */
+/** Timeout for flushing stdout and stderr on exit. */
 const FLUSH_MS_MAX = 1000;
 
-/** Buffer for a stderr that is not read; further lines are dropped. */
+/** Maximum buffered stderr output. Further log lines are dropped. */
 const LOG_BYTES_MAX = 2 ** 24;
 
-/** The most that `setTimeout` can wait, 24 days: it takes more for nothing. */
+/** Maximum `setTimeout` delay, about 24 days. Larger values fire immediately. */
 const TIMEOUT_MS_MAX = 2 ** 31 - 1;
 
-/** A whole state in one message fits. */
+/** Maximum line size, large enough for a full state transfer in one message. */
 const LINE_BYTES_MAX = 64 * 2 ** 20;
 
-/** The beginning of a bad line that is shown. */
-const SHOWN_CHARS = 80;
+/** Number of characters of an invalid line to log. */
+const PREVIEW_CHARS = 80;
 
-const ENDING = ["SIGTERM", "SIGINT"] as const;
-const BREAKING = ["uncaughtException", "unhandledRejection"] as const;
+const STOP_SIGNALS = ["SIGTERM", "SIGINT"] as const;
+const CRASH_EVENTS = ["uncaughtException", "unhandledRejection"] as const;
 
-/** Errors of a pipe whose reader is gone. */
-const DESERTED: readonly unknown[] = ["EPIPE", "ECONNRESET"];
+/** Error codes that mean the reader closed the pipe. */
+const CLOSED_PIPE_CODES: readonly unknown[] = ["EPIPE", "ECONNRESET"];
 
+/** Options for {@linkcode runOnStdio}. */
 export interface StdioOptions {
-  /** For `node.args`. */
+  /** Program arguments, exposed as `node.args`. @default [] */
   readonly args?: readonly string[];
-  /** @default those of the process */
+  /** Source of incoming messages. @default process.stdin */
   readonly stdin?: Readable;
+  /** Destination of outgoing messages. @default process.stdout */
   readonly stdout?: Writable;
+  /** Destination of logs and errors. @default process.stderr */
   readonly stderr?: Writable;
 }
 
-/** Why a node ends: there is nothing more to do, or its program broke. */
-type End = { readonly kind: "ended" } | { readonly kind: "broke"; readonly error: unknown };
+/** The reason a node stopped: normal shutdown or an uncaught error. */
+type ExitReason =
+  | { readonly kind: "ended" }
+  | { readonly kind: "crashed"; readonly error: unknown };
 
 /**
- * Runs a program until stdin ends and what it began is finished, until it breaks, or until SIGTERM or
- * SIGINT. Its output is flushed first, if it is read.
+ * Runs `program` until stdin closes and pending handlers finish (at most 5 s), the program crashes,
+ * or SIGTERM or SIGINT arrives. Waits up to 1 s to flush output.
  *
- * @returns The exit code: 0, or 1 if the program broke, or 2 if its arguments are wrong; stderr says how.
+ * @returns The exit code: 0 on success, 1 on a crash, 2 for invalid arguments. Errors go to stderr.
  */
 export async function runOnStdio(
   program: NodeProgram,
   options: StdioOptions = {},
 ): Promise<0 | 1 | 2> {
   const { stdin = process.stdin, stdout = process.stdout, stderr = process.stderr } = options;
-  const { promise: over, resolve } = Promise.withResolvers<End>();
+  const { promise: exited, resolve } = Promise.withResolvers<ExitReason>();
   const end = (): void => resolve({ kind: "ended" });
-  const breakUp = (error: unknown): void => resolve({ kind: "broke", error });
+  const crash = (error: unknown): void => resolve({ kind: "crashed", error });
   const log = (text: string): void => {
     if (stderr.writableLength < LOG_BYTES_MAX) stderr.write(`${text}\n`);
   };
   stderr.on("error", () => {});
   const output = new LineWriter(stdout, {
-    pressed: () => stdin.pause(),
-    relieved: () => stdin.resume(),
-    failed: (error) => (DESERTED.includes(error.code) ? end() : breakUp(error)),
+    onBackpressure: () => stdin.pause(),
+    onDrain: () => stdin.resume(),
+    onError: (error) => (CLOSED_PIPE_CODES.includes(error.code) ? end() : crash(error)),
   });
   const directory = process.env[DISK_VARIABLE];
   const disk = directory ? new FileDisk(directory) : undefined;
-  const node = new LivingNode(program, {
+  const node = new NodeRuntime(program, {
     args: options.args ?? [],
     ...(disk === undefined ? {} : { disk }),
     nowMs: () => performance.now(),
@@ -84,68 +89,68 @@ export async function runOnStdio(
     after,
     send: (message) => output.write(stringifyJson(message)),
     log,
-    broke: breakUp,
+    onError: crash,
   });
-  for (const signal of ENDING) process.on(signal, end);
-  for (const event of BREAKING) process.on(event, breakUp);
-  let finishing: NodeJS.Timeout | undefined;
+  for (const signal of STOP_SIGNALS) process.on(signal, end);
+  for (const event of CRASH_EVENTS) process.on(event, crash);
+  let graceTimer: NodeJS.Timeout | undefined;
   read(stdin, node, log, () => {
-    finishing = setTimeout(end, FINISH_MS_MAX);
+    graceTimer = setTimeout(end, FINISH_MS_MAX);
     void node.settled().then(end);
   });
 
-  const how = await over;
+  const exit = await exited;
   node.end();
   disk?.close();
-  clearTimeout(finishing);
+  clearTimeout(graceTimer);
   stdin.destroy();
   output.flush();
-  if (how.kind === "broke") log(inWords(how.error));
-  await Promise.all([allLeft(stdout), allLeft(stderr)]);
-  for (const signal of ENDING) process.off(signal, end);
-  for (const event of BREAKING) process.off(event, breakUp);
-  if (how.kind === "ended") return 0;
-  return how.error instanceof OptionsError ? 2 : 1;
+  if (exit.kind === "crashed") log(formatError(exit.error));
+  await Promise.all([flushStream(stdout), flushStream(stderr)]);
+  for (const signal of STOP_SIGNALS) process.off(signal, end);
+  for (const event of CRASH_EVENTS) process.off(event, crash);
+  if (exit.kind === "ended") return 0;
+  return exit.error instanceof OptionsError ? 2 : 1;
 }
 
-/** Hands every message to the node and logs the lines that are none. */
+/** Passes each message to the node and logs invalid lines. */
 function read(
   stdin: Readable,
-  node: LivingNode,
+  node: NodeRuntime,
   log: (text: string) => void,
-  ended: () => void,
+  onEnd: () => void,
 ): void {
-  const take = (line: string, number: number): void => {
+  const onLine = (line: string, number: number): void => {
     if (line.trim() === "") return;
     const parsed = parseMessage(line);
     if (parsed.ok) {
       node.receive(parsed.message);
       return;
     }
-    const shown = stringifyJson(line.slice(0, SHOWN_CHARS));
-    log(`cannot use line ${number} of stdin: ${parsed.problem}: got ${shown}`);
+    const preview = stringifyJson(line.slice(0, PREVIEW_CHARS));
+    log(`cannot parse line ${number} of stdin: ${parsed.problem}, got ${preview}`);
   };
-  // What is cut off or no UTF-8 is tried all the same: the parser says what is wrong with it.
-  const reader = new LineReader({ line: take, bad: take }, LINE_BYTES_MAX);
+  // Parse truncated and non-UTF-8 lines too, and let the parser report the error.
+  const reader = new LineReader({ line: onLine, bad: onLine }, LINE_BYTES_MAX);
   stdin.on("data", (chunk: Buffer) => reader.push(chunk));
   stdin.on("end", () => {
     reader.end();
-    ended();
+    onEnd();
   });
   stdin.on("error", (error) => {
     log(`cannot read stdin: ${error.message}`);
-    ended();
+    onEnd();
   });
 }
 
-/** Does not keep the process alive: stdin does. */
+/** Starts an unreferenced timer, so that only stdin keeps the process alive. */
 function after(delayMs: number, action: () => void): () => void {
   const timer = setTimeout(action, Math.min(delayMs, TIMEOUT_MS_MAX)).unref();
   return () => clearTimeout(timer);
 }
 
 /** Resolves when the stream is flushed, or after {@linkcode FLUSH_MS_MAX}. */
-function allLeft(stream: Writable): Promise<void> {
+function flushStream(stream: Writable): Promise<void> {
   return new Promise((resolve) => {
     const timer = setTimeout(resolve, FLUSH_MS_MAX);
     stream.write("", () => {
@@ -155,7 +160,7 @@ function allLeft(stream: Writable): Promise<void> {
   });
 }
 
-function inWords(error: unknown): string {
+function formatError(error: unknown): string {
   if (error instanceof UserError || error instanceof OptionsError) return error.message;
   return error instanceof Error ? (error.stack ?? error.message) : String(error);
 }

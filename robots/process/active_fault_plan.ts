@@ -1,5 +1,5 @@
 /**
- * The fault plan in force for one robot, with the injector of its process and store faults.
+ * A robot's active fault plan and the injector for its process and store faults.
  *
  * @module
  */
@@ -8,23 +8,24 @@ import { type FaultPlan, isProcessRule, isStoreRule, NO_FAULTS } from "../faults
 import type { InstanceContext } from "./event_reporter.ts";
 import type { RobotFaults } from "./injected_faults.ts";
 
-export interface PlanInForce {
+export interface ActivePlan {
   readonly version: string | undefined;
   readonly plan: FaultPlan;
-  /** Absent while the plan has no rules about processes or the store. */
+  /** `undefined` if the plan has no process or store rules. */
   readonly faults: RobotFaults | undefined;
 }
 
 /** Prepares a plan; loads the injector only if the plan needs it. */
-export async function planInForce(
+export async function activatePlan(
   version: string | undefined,
   plan: FaultPlan = NO_FAULTS,
-  { robot, generation, run, places, store, reports }: InstanceContext,
-): Promise<PlanInForce> {
+  { robot, generation, run, slots, store, reporter }: InstanceContext,
+): Promise<ActivePlan> {
   if (!plan.rules.some((rule) => isProcessRule(rule) || isStoreRule(rule))) {
     return { version, plan, faults: undefined };
   }
-  // A hundred robots may start at once, and few plans have such rules.
+  // Load lazily to speed up startup: a hundred robots may start together, and few plans have such
+  // rules.
   const { RobotFaults } = await import("./injected_faults.ts");
   const faults = new RobotFaults({
     plan,
@@ -32,14 +33,14 @@ export async function planInForce(
     seed: run.config.seed,
     robot,
     generation,
-    places,
+    slots,
     startedAtMs: run.startedAtMs,
     redis: store.redis,
     keys: store.keys,
     fired: (rule, count) => {
-      reports.note("faulted", { count, reason: describeRule(plan.rules[rule]!) });
+      reporter.record("faulted", { count, reason: describeRule(plan.rules[rule]!) });
     },
-    report: () => reports.send(),
+    report: () => reporter.send(),
   });
   return { version, plan, faults };
 }

@@ -1,5 +1,5 @@
 /**
- * The events of one robot instance, collected and sent in batches, and what its other parts share.
+ * Buffers a robot instance's events and sends them to Redis in batches.
  *
  * @module
  */
@@ -10,22 +10,22 @@ import type { Logger } from "../platform/logger.ts";
 import { appendEvents } from "../redis/event_stream.ts";
 import type { RunDescription, RunStore } from "../redis/run_store.ts";
 
-/** Reports that wait for a Redis that is away; older ones are dropped beyond this. */
-const REPORTS_MAX = 5000;
+/** Maximum number of events buffered while Redis is unavailable. The oldest are dropped first. */
+const BUFFERED_EVENTS_MAX = 5000;
 
-/** One robot instance, as its parts see it. */
+/** State shared by the components of a robot instance. */
 export interface InstanceContext {
   readonly store: RunStore;
   readonly robot: RobotId;
   readonly generation: number;
   readonly run: RunDescription;
-  /** The places that were dealt; the robot may have joined without one. */
-  readonly places: readonly RobotId[];
-  readonly reports: Reports;
+  /** The robots that were assigned a share. A robot that joined later is not among them. */
+  readonly slots: readonly RobotId[];
+  readonly reporter: EventReporter;
   readonly logger: Logger;
 }
 
-export class Reports extends EventBuffer {
+export class EventReporter extends EventBuffer {
   readonly #store: Pick<RunStore, "redis" | "keys">;
   #sending: Promise<void> = Promise.resolve();
 
@@ -40,20 +40,21 @@ export class Reports extends EventBuffer {
   }
 
   /**
-   * As {@linkcode note}. Ignores the time given, because the robot's clock may be faulty on purpose
-   * and observers need the true one.
+   * Calls {@linkcode record}. Ignores the given time, because injected faults may skew the robot's
+   * clock and observers need the real time.
    */
-  override add(kind: EventKind, _shownMs: number, occurrence?: Occurrence): void {
-    this.note(kind, occurrence);
+  override add(kind: EventKind, _robotClockMs: number, occurrence?: Occurrence): void {
+    this.record(kind, occurrence);
   }
 
-  note(kind: EventKind, occurrence?: Occurrence): void {
-    // What a robot learns is told one by one: a robot learns only until it knows all.
+  record(kind: EventKind, occurrence?: Occurrence): void {
+    // Report merges individually. Their number is bounded, since they stop once the robot has every
+    // word.
     const alone = kind === "merged" || occurrence?.alone === true;
     super.add(kind, monotonicNowMs(), { ...occurrence, alone });
   }
 
-  /** Sends the events, one batch after the other; rejects if Redis is away. */
+  /** Sends the buffered events after any batch in flight. Rejects if Redis is unavailable. */
   send(): Promise<void> {
     this.#sending = this.#sending.catch(() => {}).then(() => this.#send());
     return this.#sending;
@@ -64,7 +65,7 @@ export class Reports extends EventBuffer {
     try {
       await appendEvents(this.#store.redis, this.#store.keys, events);
     } catch (error) {
-      this.putBack(events.slice(-REPORTS_MAX));
+      this.requeue(events.slice(-BUFFERED_EVENTS_MAX));
       throw error;
     }
   }

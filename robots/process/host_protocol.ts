@@ -1,5 +1,5 @@
 /**
- * What a host sends to a robot process: settings in an environment variable, later messages.
+ * The protocol between a host and a robot process: startup settings, IPC commands and exit codes.
  *
  * @module
  */
@@ -7,7 +7,10 @@ import type { RobotId } from "../engine/ids.ts";
 import type { LogLevel } from "../platform/logger.ts";
 import type { RunName } from "../redis/keys.ts";
 
-/** Carries {@linkcode ChildSettings} as JSON: unlike arguments, other users cannot read it. */
+/**
+ * Environment variable that holds {@linkcode ChildSettings} as JSON. Unlike arguments, it is hidden
+ * from other users.
+ */
 export const SETTINGS_VARIABLE = "HEARSAY_ROBOT_SETTINGS";
 
 export interface ChildSettings {
@@ -15,24 +18,27 @@ export interface ChildSettings {
   readonly run: RunName;
   readonly robot: RobotId;
   readonly generation: number;
-  /** It was dealt a share: if Redis has lost it, the robot waits until it is restored. */
+  /**
+   * Whether the robot was assigned a share. If Redis has lost the share, the robot waits until it
+   * is restored.
+   */
   readonly hasShare: boolean;
   readonly host: string;
   readonly dir: string;
-  /** Absolute path that it writes besides, as a winner. */
+  /** Absolute path of an additional output file, written if this robot wins. */
   readonly out?: string | undefined;
   readonly logLevel: LogLevel;
 }
 
-export type ChildOrder = { readonly order: "tick" } | { readonly order: "stop" };
+export type ChildCommand = { readonly command: "tick" } | { readonly command: "stop" };
 
-/** Exit codes of a robot process. */
+/** The robot stopped normally. */
 export const EXIT_STOPPED = 0;
-/** Ended by SIGTERM, which hosts never send: 128 + 15, as in shells. */
+/** The robot received SIGTERM, which hosts never send (128 + 15, by shell convention). */
 export const EXIT_TERMINATED = 143;
-/** A later life of the robot has begun elsewhere (sysexits.h: EX_TEMPFAIL). */
-export const EXIT_OUSTED = 75;
-/** A broken invariant (sysexits.h: EX_SOFTWARE). */
+/** A newer generation of the robot has started elsewhere (sysexits.h: EX_TEMPFAIL). */
+export const EXIT_SUPERSEDED = 75;
+/** An invariant was violated (sysexits.h: EX_SOFTWARE). */
 export const EXIT_PANIC = 70;
-/** The medium failed, or the run is unknown (sysexits.h: EX_UNAVAILABLE). */
+/** The transport failed or the run does not exist (sysexits.h: EX_UNAVAILABLE). */
 export const EXIT_FAILED = 69;

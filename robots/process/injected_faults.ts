@@ -1,14 +1,14 @@
 /**
- * Injects the process and store faults of a plan into one robot, from inside its process: into its
- * clock, ticks, claims and file, and crashes at certain moments. Faults from outside (kill -9,
- * SIGSTOP) are the nemesis' work. Loaded only for plans that have such rules.
+ * Injects process and store faults from inside a robot process: clock skew, tick faults, failed
+ * claims and writes, and crashes at specific points. The nemesis injects external faults (SIGKILL,
+ * SIGSTOP). This module is loaded only for plans that need it.
  *
  * @module
  */
 import type { Redis } from "ioredis";
 import type { RobotId } from "../engine/ids.ts";
 import { FaultyClocks } from "../faults/faulty_clocks.ts";
-import { LifecycleFaults } from "../faults/life_faults.ts";
+import { LifecycleFaults } from "../faults/lifecycle_faults.ts";
 import type { FaultPlan } from "../faults/plan.ts";
 import { StoreFaults } from "../faults/store_faults.ts";
 import { TickFaults } from "../faults/tick_faults.ts";
@@ -18,56 +18,61 @@ import type { ClaimOutcome } from "../secret/winner_protocol.ts";
 import type { RunKeys } from "../redis/keys.ts";
 import type { PublishingFaults } from "./publish_result.ts";
 
-/** Numbers of ticks and tries of one life: no life comes to so many. */
-const NUMBERS_IN_A_GENERATION = 1 << 20;
+/**
+ * Sequence numbers reserved for the ticks and attempts of each generation, far more than one uses.
+ */
+const SEQUENCES_PER_GENERATION = 1 << 20;
 
-/** Ticks that may be late at once: jitter is ten minutes at most, and more would only pile up. */
+/**
+ * Maximum number of pending delayed ticks. With up to ten minutes of jitter they could otherwise
+ * pile up.
+ */
 const LATE_TICKS_MAX = 1000;
 
 export interface RobotFaultsOptions {
   readonly plan: FaultPlan;
-  /** Deaths are counted separately for each version. */
+  /** Plan version. Injected crashes are counted per version. */
   readonly version: string | undefined;
-  /** The run's, not this instance's: all robots draw the same. */
+  /** The run's seed, so that all robots make the same random choices. */
   readonly seed: string;
   readonly robot: RobotId;
   readonly generation: number;
-  readonly places: readonly RobotId[];
-  /** As `RunDescription` has it. */
+  readonly slots: readonly RobotId[];
+  /** Start time of the run; see `RunDescription`. */
   readonly startedAtMs: number;
   readonly redis: Redis;
   readonly keys: RunKeys;
   readonly fired: (rule: number, count: number) => void;
-  /** Sends the reports on; rejects when Redis is away. */
+  /** Flushes buffered events. Rejects if Redis is unavailable. */
   readonly report: () => Promise<void>;
 }
 
-/** The faults of one plan in one robot instance. */
+/** Applies one fault plan to one robot instance. */
 export class RobotFaults implements PublishingFaults {
   readonly #options: RobotFaultsOptions;
   readonly #robots: readonly RobotId[];
   readonly #self: number;
   readonly #clocks: FaultyClocks;
   readonly #ticks: TickFaults;
-  readonly #generations: LifecycleFaults;
+  readonly #lifecycle: LifecycleFaults;
   readonly #store: StoreFaults;
   readonly #lateTicks = new Set<NodeJS.Timeout>();
-  #number: number;
+  #sequence: number;
 
   constructor(options: RobotFaultsOptions) {
-    const { plan, seed, places, robot, generation, fired } = options;
+    const { plan, seed, slots, robot, generation, fired } = options;
     this.#options = options;
-    this.#robots = places.includes(robot) ? places : [...places, robot];
+    this.#robots = slots.includes(robot) ? slots : [...slots, robot];
     this.#self = this.#robots.indexOf(robot);
-    const note = (rule: number, count = 1): void => fired(rule, count);
-    this.#clocks = new FaultyClocks(plan, seed, this.#robots, note);
-    this.#ticks = new TickFaults(plan, seed, this.#robots, note);
-    this.#generations = new LifecycleFaults(plan, seed, this.#robots, note);
-    this.#store = new StoreFaults(plan, seed, this.#robots, note);
-    this.#number = generation * NUMBERS_IN_A_GENERATION;
+    const onFired = (rule: number, count = 1): void => fired(rule, count);
+    this.#clocks = new FaultyClocks(plan, seed, this.#robots, onFired);
+    this.#ticks = new TickFaults(plan, seed, this.#robots, onFired);
+    this.#lifecycle = new LifecycleFaults(plan, seed, this.#robots, onFired);
+    this.#store = new StoreFaults(plan, seed, this.#robots, onFired);
+    this.#sequence = generation * SEQUENCES_PER_GENERATION;
   }
 
-  /** What the robot's own clock shows, milliseconds since the Unix epoch; it may go back. */
+  /** Reads the robot's faulty clock, in milliseconds since the Unix epoch. It may go backward. */
   now(): number {
     const trueMs = monotonicNowMs();
     if (this.#clocks.idle) return trueMs;
@@ -75,95 +80,103 @@ export class RobotFaults implements PublishingFaults {
     return startedAtMs + this.#clocks.read(this.#self, trueMs - startedAtMs);
   }
 
-  /** How much later than the others the robot begins its first life, milliseconds. Notes it. */
+  /** Returns the delay before the robot's first start, in milliseconds, and records the fault. */
   lateStartMs(): number {
-    return this.#generations.lateStartMs(this.#self);
+    return this.#lifecycle.lateStartMs(this.#self);
   }
 
-  /** How long the robot takes for what has come now, milliseconds. Notes it. */
+  /** Returns the processing delay for the current input, in milliseconds, and records the fault. */
   slowMs(): number {
-    return this.#generations.idle ? 0 : this.#generations.slowMs(this.#self, this.#sinceStartMs());
+    return this.#lifecycle.idle ? 0 : this.#lifecycle.slowMs(this.#self, this.#sinceStartMs());
   }
 
-  /** Handles a tick: calls `perform` as often and as late as the plan requires. */
+  /** Calls `perform` for a tick, which the plan may drop, duplicate or delay. */
   tick(perform: () => void): void {
-    const { ticks, delayMs } = this.#ticks.fate(this.#self, this.#next(), this.#sinceStartMs());
+    const { ticks, delayMs } = this.#ticks.decide(this.#self, this.#next(), this.#sinceStartMs());
     for (let i = 0; i < ticks; i++) {
       if (delayMs <= 0) perform();
       else this.#tickLater(perform, delayMs);
     }
   }
 
-  /** Ends what is under way: no late tick comes any more. */
+  /** Cancels all delayed ticks. */
   close(): void {
     for (const timer of this.#lateTicks) clearTimeout(timer);
     this.#lateTicks.clear();
   }
 
-  reach(): void {
-    if (this.#store.awayMs(this.#self, this.#sinceStartMs()) > 0) {
-      throw new Error("the store is away: the fault plan says so");
+  checkReachable(): void {
+    if (this.#store.outageMs(this.#self, this.#sinceStartMs()) > 0) {
+      throw new Error("the store is unavailable (injected fault)");
     }
   }
 
-  async claim(ask: () => Promise<ClaimOutcome>): Promise<ClaimOutcome> {
-    this.reach();
+  async claim(send: () => Promise<ClaimOutcome>): Promise<ClaimOutcome> {
+    this.checkReachable();
     const { replyLost, delayMs } = this.#store.claim(
       this.#self,
       this.#next(),
       this.#sinceStartMs(),
     );
-    const outcome = await ask();
-    await this.#perhapsDie((generations) =>
-      generations.diesAtClaim(this.#self, this.#sinceStartMs()),
+    const outcome = await send();
+    await this.#maybeCrash((lifecycle) =>
+      lifecycle.crashesAtClaim(this.#self, this.#sinceStartMs()),
     );
     if (delayMs > 0) await sleep(delayMs);
-    if (replyLost) throw new Error("the answer to the claim got lost, as the fault plan says");
+    if (replyLost) throw new Error("the claim response was lost (injected fault)");
     return outcome;
   }
 
   openFile(): void {
     if (!this.#store.failsToWrite(this.#self, this.#next(), this.#sinceStartMs())) return;
-    const error = new Error("ENOSPC: no space left on device, as the fault plan says");
+    const error = new Error("ENOSPC: no space left on device (injected fault)");
     throw Object.assign(error, { code: "ENOSPC" });
   }
 
   halfWritten(): Promise<void> {
-    return this.#perhapsDie((generations) =>
-      generations.diesAtWrite(this.#self, this.#sinceStartMs()),
+    return this.#maybeCrash((lifecycle) =>
+      lifecycle.crashesAtWrite(this.#self, this.#sinceStartMs()),
     );
   }
 
   /**
-   * Kills this process if a rule requires it. A rule has a limited number of deaths, which are
-   * counted in Redis.
+   * Kills this process if a crash rule fires. Each rule allows a limited number of crashes, counted
+   * in Redis.
    *
-   * @throws Error when Redis does not answer: then the process continues.
+   * @throws Error if Redis is unavailable, in which case the process keeps running.
    */
-  async #perhapsDie(asks: (generations: LifecycleFaults) => boolean): Promise<void> {
+  async #maybeCrash(shouldCrash: (lifecycle: LifecycleFaults) => boolean): Promise<void> {
     const { plan, seed, redis, keys, fired, report } = this.#options;
-    const deadly = plan.rules.flatMap(({ kind }, rule) =>
+    const crashRules = plan.rules.flatMap(({ kind }, rule) =>
       kind === "crash-at-claim" || kind === "crash-at-write" ? [rule] : [],
     );
-    if (deadly.length === 0) return;
-    const counts = await redis.hmget(keys.faults, ...deadly.map((rule) => this.#deaths(rule)));
+    if (crashRules.length === 0) return;
+    const counts = await redis.hmget(
+      keys.faults,
+      ...crashRules.map((rule) => this.#crashCountField(rule)),
+    );
     const before = plan.rules.map(() => 0);
-    for (const [i, rule] of deadly.entries()) before[rule] = Number(counts[i] ?? 0);
+    for (const [i, rule] of crashRules.entries()) before[rule] = Number(counts[i] ?? 0);
     let due: number | undefined;
-    const note = (rule: number): void => {
+    const onFired = (rule: number): void => {
       due = rule;
     };
-    if (!asks(new LifecycleFaults(plan, seed, this.#robots, note, before)) || due === undefined)
+    if (
+      !shouldCrash(new LifecycleFaults(plan, seed, this.#robots, onFired, before)) ||
+      due === undefined
+    )
       return;
-    // Another robot may die of the same rule now: only the first to count it does.
-    if ((await redis.hincrby(keys.faults, this.#deaths(due), 1)) !== before[due]! + 1) return;
+    // The same rule may fire on another robot concurrently. Only the first to increment the counter
+    // crashes.
+    if ((await redis.hincrby(keys.faults, this.#crashCountField(due), 1)) !== before[due]! + 1)
+      return;
     fired(due, 1);
     await report().catch(() => {});
     process.kill(process.pid, "SIGKILL");
     await new Promise(() => {});
   }
 
-  #deaths(rule: number): string {
+  #crashCountField(rule: number): string {
     return `deaths:${this.#options.version}:${rule}`;
   }
 
@@ -180,9 +193,9 @@ export class RobotFaults implements PublishingFaults {
     return monotonicNowMs() - this.#options.startedAtMs;
   }
 
-  /** A number that no other tick or try of this robot has. */
+  /** Returns a sequence number that is unique among this robot's ticks and attempts. */
   #next(): number {
-    this.#number += 1;
-    return this.#number;
+    this.#sequence += 1;
+    return this.#sequence;
   }
 }

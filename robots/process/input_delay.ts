@@ -1,20 +1,19 @@
 /**
- * The input queue of a robot that is slow on purpose. Without such a fault inputs are handled at
- * once.
+ * Input queue that simulates a slow robot. Without a `slow` fault, inputs are handled immediately.
  *
  * @module
  */
 import type { Transport } from "../transport/transport.ts";
 
 export interface SlowInputsOptions {
-  /** How long the next input takes, milliseconds. Called once for each. */
+  /** Returns the delay for the next input, in milliseconds. Called once per input. */
   readonly slowMs: () => number;
   readonly waitingMax: number;
-  /** An input was dropped because there was no room. */
-  readonly overflowed: () => void;
+  /** Called when an input is dropped because the queue is full. */
+  readonly onOverflow: () => void;
 }
 
-/** Inputs of one robot, each handled after those before it. */
+/** Handles a robot's inputs in FIFO order, each after its delay. */
 export class SlowInputs {
   readonly #options: SlowInputsOptions;
   #waiting: (() => void)[] = [];
@@ -29,13 +28,13 @@ export class SlowInputs {
     return this.#waiting.length;
   }
 
-  /** Handles an input: at once, or when it is its turn. */
-  take(handle: () => void): void {
+  /** Handles an input immediately if there is no delay, and queues it otherwise. */
+  enqueue(handle: () => void): void {
     if (this.#closed) return;
-    const { slowMs, waitingMax, overflowed } = this.#options;
+    const { slowMs, waitingMax, onOverflow } = this.#options;
     if (this.#timer !== undefined) {
       if (this.#waiting.length < waitingMax) this.#waiting.push(handle);
-      else overflowed();
+      else onOverflow();
       return;
     }
     const delayMs = slowMs();
@@ -47,8 +46,8 @@ export class SlowInputs {
     this.#wait(delayMs);
   }
 
-  /** Handles all waiting inputs now, because the fault has ended. */
-  hurry(): void {
+  /** Handles all queued inputs immediately. Called when the fault ends. */
+  flush(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;
     const waiting = this.#waiting;
@@ -77,18 +76,18 @@ export class SlowInputs {
   }
 }
 
-/** `inner`, with the messages that arrive going through `inputs`. */
-export function throughInputs(inner: Transport, inputs: SlowInputs): Transport {
+/** Wraps `inner` so that incoming messages pass through `inputs`. */
+export function withInputDelay(inner: Transport, inputs: SlowInputs): Transport {
   return {
     self: inner.self,
     start: (handlers) =>
       inner.start({
-        message: (bytes, source) => inputs.take(() => handlers.message(bytes, source)),
+        message: (bytes, source) => inputs.enqueue(() => handlers.message(bytes, source)),
         malformed: (evidence, reason, source) => handlers.malformed(evidence, reason, source),
         lost: (to, count, reason) => handlers.lost(to, count, reason),
       }),
     send: (to, bytes, options) => inner.send(to, bytes, options),
-    forget: (source) => inner.forget(source),
+    discard: (source) => inner.discard(source),
     close: () => inner.close(),
   };
 }

@@ -1,13 +1,13 @@
 /**
- * Publishes the result of a robot that is done: claims the winner key and, if it wins, writes the
- * file and ends the run. Every step can be repeated, so a winner that dies in between finishes
- * after its restart.
+ * Publishes a finished robot's result: claims the winner key and, on success, writes the file and
+ * ends the run. Every step is idempotent, so a winner that crashes partway finishes after its
+ * restart.
  *
  * @module
  */
 import { join } from "node:path";
 import { sleep } from "../platform/deadline.ts";
-import { resultDirectory } from "../redis/result_folder.ts";
+import { resultDirectory } from "../redis/result_directory.ts";
 import { type Claim, type ClaimOutcome, PublishingSteps } from "../secret/winner_protocol.ts";
 import { claimWinner } from "../redis/winner_key.ts";
 import type { InstanceContext } from "./event_reporter.ts";
@@ -15,35 +15,41 @@ import { sha256, writeAtomically } from "../storage/write_atomically.ts";
 
 const RETRY_MS = 200;
 
-/** Tries of each step: a Redis away for a minute is waited for. */
-const TRIES_MAX = 300;
+/** Attempts per step, enough to survive a one-minute Redis outage. */
+const ATTEMPTS_MAX = 300;
 
 /** Faults to inject while the result is published. */
 export interface PublishingFaults {
-  /** @throws Error while the store cannot be reached. */
-  reach(): void;
+  /** @throws Error during an injected store outage. */
+  checkReachable(): void;
   /**
-   * Sends a claim with `ask`, and may end this process before the answer is known.
+   * Calls `send` to make the claim. May kill this process before the response is handled.
    *
-   * @throws Error (as rejection) when the store cannot be reached or the answer was lost.
+   * @throws Error if the store is unavailable or the response is dropped.
    */
-  claim(ask: () => Promise<ClaimOutcome>): Promise<ClaimOutcome>;
-  /** @throws Error as node:fs does, when the file cannot be written. */
+  claim(send: () => Promise<ClaimOutcome>): Promise<ClaimOutcome>;
+  /** @throws Error with a node:fs error code to simulate a write failure. */
   openFile(): void;
-  /** Half of the file is written; may end this process. */
+  /** Called after half of the file is written. May kill this process. */
   halfWritten(): Promise<void>;
 }
 
 export interface ResultPublisherOptions extends InstanceContext {
   readonly dir: string;
-  /** Where else to write. From this machine's user, never from Redis: that could name any file. */
+  /**
+   * Additional output file. Always configured locally, since a path from Redis could overwrite any
+   * file.
+   */
   readonly out?: string | undefined;
   readonly read: () => Uint8Array;
-  /** The result is not the secret: this instance must end. */
-  readonly wrong: (reason: string) => void;
-  /** It won but cannot finish: a new instance, perhaps on another host, must. */
-  readonly failed: (reason: string) => void;
-  /** The faults in force now. @default none */
+  /** Called if the result does not match the secret's digest. The instance must exit. */
+  readonly onDigestMismatch: (reason: string) => void;
+  /**
+   * Called if the robot won but cannot write the result. A new instance, possibly on another host,
+   * must finish.
+   */
+  readonly onFailure: (reason: string) => void;
+  /** Returns the currently active faults. @default none */
   readonly faults?: () => PublishingFaults | undefined;
 }
 
@@ -54,119 +60,124 @@ export class ResultPublisher {
   readonly #steps = new PublishingSteps();
   #claim: Claim | undefined;
   #written: { path: string; bytes: number; sha256: string } | undefined;
-  /** What was last reported to keep it from the next step. */
-  #hindrance: string | undefined;
+  /** The most recently reported reason for a retry. */
+  #lastRetryReason: string | undefined;
 
   constructor(options: ResultPublisherOptions) {
     this.#options = options;
   }
 
-  /** The robot is done: tries to win, in the background. */
-  begin(): void {
-    this.#work ??= this.#win();
+  /** Starts publishing in the background. Idempotent. */
+  start(): void {
+    this.#work ??= this.#publish();
   }
 
   /** Repeats a successful claim and a published result after Redis has lost its data. */
   async reassert(): Promise<void> {
     // If another robot has claimed the key meanwhile, it is the only winner.
     if (this.#claim === undefined || !this.#steps.holds) return;
-    this.#steps.claimed(await this.#ask(this.#claim));
+    this.#steps.claimed(await this.#sendClaim(this.#claim));
     if (this.#steps.step === "announce") await this.#announce();
   }
 
-  /** Waits for the current step. */
+  /** Stops retrying and waits for the current step to finish. */
   async close(): Promise<void> {
     this.#closed = true;
     await this.#work;
   }
 
-  async #win(): Promise<void> {
-    const { robot, generation, run, read, wrong, reports, logger } = this.#options;
+  async #publish(): Promise<void> {
+    const { robot, generation, run, read, onDigestMismatch, reporter, logger } = this.#options;
     const secret = read();
     const claim: Claim = { claimant: robot, generation, digest: sha256(secret) };
     if (claim.digest !== run.config.secret.sha256) {
-      // Some words were forged, and this robot could not know.
-      wrong(`the whole has sha256 ${claim.digest} instead of ${run.config.secret.sha256}`);
+      // Some words were forged, which the robot can only detect from the final digest.
+      onDigestMismatch(
+        `the assembled secret has sha256 ${claim.digest}, expected ${run.config.secret.sha256}`,
+      );
       return;
     }
-    const outcome = await this.#insist("claim", () => this.#ask(claim));
+    const outcome = await this.#retry("claim", () => this.#sendClaim(claim));
     if (outcome === undefined) return;
     this.#steps.claimed(outcome);
     if (this.#steps.step !== "write") return;
     this.#claim = claim;
-    // Also after a restart: the first instance may have died before it could report.
-    reports.note("winner", { alone: true, fields: { reason: claim.digest } });
+    // Report again after a restart, since the previous instance may have crashed before reporting.
+    reporter.record("winner", { alone: true, fields: { reason: claim.digest } });
     logger.info({ event: "winner", outcome, digest: claim.digest });
     if (!(await this.#write(secret, claim.digest))) return;
-    // First the report, then the end: after it observers stop reading.
-    await this.#insist("report", () => reports.send());
-    await this.#insist("announce", () => this.#announce());
+    // Send the events before ending the run, because observers stop reading when it ends.
+    await this.#retry("report", () => reporter.send());
+    await this.#retry("announce", () => this.#announce());
   }
 
-  #ask(claim: Claim): Promise<ClaimOutcome> {
+  #sendClaim(claim: Claim): Promise<ClaimOutcome> {
     const { store, faults } = this.#options;
-    const ask = (): Promise<ClaimOutcome> => claimWinner(store.redis, store.keys, claim);
-    return faults?.()?.claim(ask) ?? ask();
+    const send = (): Promise<ClaimOutcome> => claimWinner(store.redis, store.keys, claim);
+    return faults?.()?.claim(send) ?? send();
   }
 
-  /** Writes the file, unless the claim was lost meanwhile; returns whether it did. */
+  /** Writes the result unless the claim was lost meanwhile. Returns whether it was written. */
   async #write(secret: Uint8Array, digest: string): Promise<boolean> {
-    const { store, run, robot, dir, out, failed, reports, logger } = this.#options;
+    const { store, run, robot, dir, out, onFailure, reporter, logger } = this.#options;
     const own = join(resultDirectory(dir, store.run, run.config.directory), "secret.txt");
     const path = out ?? own;
     for (const file of new Set([own, path])) {
-      const written = await this.#insist(`write ${file}`, () => {
+      const written = await this.#retry(`write ${file}`, () => {
         const faults = this.#options.faults?.();
         faults?.openFile();
-        const stillMay = (): boolean => this.#steps.holds;
+        const holdsClaim = (): boolean => this.#steps.holds;
         const halfway = faults && ((): Promise<void> => faults.halfWritten());
-        return writeAtomically(file, secret, robot, stillMay, halfway);
+        return writeAtomically(file, secret, robot, holdsClaim, halfway);
       });
       if (written === undefined) {
-        if (!this.#closed) failed(`${robot} claimed to be the winner but cannot write ${file}`);
+        if (!this.#closed) onFailure(`${robot} won but cannot write ${file}`);
         return false;
       }
       if (!written) break;
     }
     this.#steps.wrote();
-    // Redis lost the claim while the file was being written, and another has it now.
+    // Redis lost the claim during the write, and another robot holds it now.
     if (this.#steps.step !== "announce") return false;
     this.#written = { path, bytes: secret.length, sha256: digest };
-    reports.note("written", { alone: true, fields: { file: this.#written } });
+    reporter.record("written", { alone: true, fields: { file: this.#written } });
     logger.info({ event: "written", path, bytes: secret.length });
     return true;
   }
 
   async #announce(): Promise<void> {
     const { store, robot, faults } = this.#options;
-    // It may have lost its claim since it wrote.
+    // The robot may have lost its claim since writing the file.
     if (this.#written === undefined || this.#steps.step !== "announce") return;
-    faults?.()?.reach();
+    faults?.()?.checkReachable();
     const { path, bytes, sha256: digest } = this.#written;
     await store.end("won", { winner: robot, file: path, bytes, sha256: digest });
     this.#steps.announced();
   }
 
-  /** Repeats a step until it succeeds; `undefined` when it never does or the robot is closing. */
-  async #insist<T>(step: string, attempt: () => Promise<T>): Promise<T | undefined> {
+  /**
+   * Retries a step until it succeeds. Returns `undefined` if attempts run out or the publisher is
+   * closed.
+   */
+  async #retry<T>(step: string, attempt: () => Promise<T>): Promise<T | undefined> {
     const { logger } = this.#options;
-    for (let tries = 1; tries <= TRIES_MAX && !this.#closed; tries++) {
+    for (let tries = 1; tries <= ATTEMPTS_MAX && !this.#closed; tries++) {
       try {
         return await attempt();
       } catch (error) {
         const reason = `cannot ${step}: ${error instanceof Error ? error.message : String(error)}`;
-        logger.warn({ event: "victory-delayed", reason, tries });
-        this.#hindered(reason);
+        logger.warn({ event: "publish-retry", reason, tries });
+        this.#reportRetry(reason);
         await sleep(RETRY_MS);
       }
     }
     return undefined;
   }
 
-  /** Reports a reason once, not at each try. */
-  #hindered(reason: string): void {
-    if (reason === this.#hindrance) return;
-    this.#hindrance = reason;
-    this.#options.reports.note("hindered", { alone: true, fields: { reason } });
+  /** Reports why a step is being retried, skipping consecutive duplicates. */
+  #reportRetry(reason: string): void {
+    if (reason === this.#lastRetryReason) return;
+    this.#lastRetryReason = reason;
+    this.#options.reporter.record("hindered", { alone: true, fields: { reason } });
   }
 }

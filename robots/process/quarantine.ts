@@ -1,5 +1,5 @@
 /**
- * Reports the messages that a robot refused, and keeps them in the quarantine stream.
+ * Reports messages that a robot rejected and stores them in the quarantine stream.
  *
  * @module
  */
@@ -8,17 +8,17 @@ import type { MessageSource } from "../transport/transport.ts";
 import { quarantine } from "../redis/event_stream.ts";
 import type { InstanceContext } from "./event_reporter.ts";
 
-export class Evidence {
+export class Quarantine {
   readonly #context: InstanceContext;
 
   constructor(context: InstanceContext) {
     this.#context = context;
   }
 
-  /** Puts a message into quarantine, if Redis answers. */
-  async keep(evidence: Uint8Array, reason: string, source: MessageSource): Promise<void> {
-    const { robot, store, reports, logger } = this.#context;
-    reports.note("quarantined", { reason });
+  /** Adds a message to the quarantine stream. Only logs a warning if Redis is unavailable. */
+  async add(evidence: Uint8Array, reason: string, source: MessageSource): Promise<void> {
+    const { robot, store, reporter, logger } = this.#context;
+    reporter.record("quarantined", { reason });
     logger.debug({ event: "quarantined", reason, source });
     try {
       await quarantine(store.redis, store.keys, { robot, reason, source, evidence });
@@ -27,11 +27,11 @@ export class Evidence {
     }
   }
 
-  violated(violation: InvariantViolation): void {
-    const { reports, logger } = this.#context;
+  reportViolation(violation: InvariantViolation): void {
+    const { reporter, logger } = this.#context;
     const { what, index, knownValue, givenValue, messageId } = violation.evidence;
     logger.error({ event: "invariant-violated", what, index, messageId });
-    reports.note("invariant-violated", {
+    reporter.record("invariant-violated", {
       alone: true,
       messageId,
       reason: violation.message,
@@ -39,10 +39,10 @@ export class Evidence {
     });
   }
 
-  /** The result is not the secret: some words were forged, and this robot could not know. */
-  forged(reason: string): void {
-    const { reports, logger } = this.#context;
+  /** Reports that the assembled secret has the wrong digest, which means some words were forged. */
+  reportDigestMismatch(reason: string): void {
+    const { reporter, logger } = this.#context;
     logger.error({ event: "wrong-secret", reason });
-    reports.note("invariant-violated", { alone: true, fields: { reason } });
+    reporter.record("invariant-violated", { alone: true, fields: { reason } });
   }
 }

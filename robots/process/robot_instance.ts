@@ -1,6 +1,6 @@
 /**
- * One incarnation of a robot in a run: connects, reads its share, gossips until the run has ended,
- * and publishes the result when it is done. The same for hosted and standalone robots.
+ * One generation of a robot. It reads its share, gossips until the run ends, and publishes the
+ * result once it has the whole secret. Used by both hosted and standalone robots.
  *
  * @module
  */
@@ -21,45 +21,45 @@ import { SecretReplica, type SecretSummary, type SecretUpdate } from "../secret/
 import { RedisStreamsTransport } from "../transport/redis/redis_streams.ts";
 import type { MessageSource } from "../transport/transport.ts";
 import { sleep } from "../platform/deadline.ts";
-import { placeNames, robotsInOrder } from "../redis/robot_names.ts";
-import { type PlanInForce, planInForce } from "./active_fault_plan.ts";
-import { Evidence } from "./quarantine.ts";
+import { slotNames, robotsInOrder } from "../redis/robot_names.ts";
+import { type ActivePlan, activatePlan } from "./active_fault_plan.ts";
+import { Quarantine } from "./quarantine.ts";
 import type { RunStore } from "../redis/run_store.ts";
-import { type InstanceContext, Reports } from "./event_reporter.ts";
+import { type InstanceContext, EventReporter } from "./event_reporter.ts";
 import { hasEnded } from "../redis/run_config.ts";
-import { SlowInputs, throughInputs } from "./input_delay.ts";
+import { SlowInputs, withInputDelay } from "./input_delay.ts";
 import { ResultPublisher } from "./publish_result.ts";
 
-/** How often it reads the run's state, its peers and the fault plan. */
-const PULSE_MS = 250;
+/** Polling interval for the run state, peer list and fault plan. */
+const POLL_MS = 250;
 
 const REPORT_MS = 200;
 
-/** Tries to remove a message that broke an invariant from the inbox: some 10 s of them. */
-const FORGET_TRIES_MAX = 50;
-const FORGET_RETRY_MS = 200;
+/** Attempts to delete a poison message from the inbox, about 10 s in total. */
+const DISCARD_ATTEMPTS_MAX = 50;
+const DISCARD_RETRY_MS = 200;
 
 export type InstanceEnd =
-  /** The run has ended, or it was asked to stop. */
+  /** The run ended or the robot was asked to stop. */
   | { readonly kind: "stopped" }
   /** Another process runs the robot now. */
-  | { readonly kind: "ousted"; readonly by: string }
-  /** A broken invariant; the evidence has been reported. */
+  | { readonly kind: "superseded"; readonly by: string }
+  /** An invariant was violated, and the evidence has been reported. */
   | { readonly kind: "panic"; readonly reason: string }
-  /** The medium failed for good, or the run never came back. */
+  /** The transport failed permanently, or Redis stayed unreachable past the run's timeout. */
   | { readonly kind: "failed"; readonly error: unknown };
 
 export interface RobotInstanceOptions {
-  /** Its client for commands belongs to this robot alone. */
+  /** The run's store, with a command connection dedicated to this robot. */
   readonly store: RunStore;
   readonly robot: RobotId;
   readonly generation: number;
-  /** Whether it must not begin without the share it was dealt. @default false */
+  /** Whether loading fails if the robot's share is missing from Redis. @default false */
   readonly hasShare?: boolean;
   readonly host: string;
-  /** Folder for results: the winner writes `<dir>/<run>/secret.txt`. */
+  /** Results directory. The winner writes `<dir>/<run>/secret.txt`. */
   readonly dir: string;
-  /** The winner also writes this file. Absolute. */
+  /** Absolute path of an additional output file, written if this robot wins. */
   readonly out?: string | undefined;
   readonly blocking: Redis;
   readonly logger: Logger;
@@ -70,50 +70,50 @@ export class RobotInstance {
   readonly #robot: Robot<SecretSummary, SecretUpdate>;
   #share: Uint8Array | undefined;
   readonly #context: InstanceContext;
-  readonly #evidence: Evidence;
+  readonly #quarantine: Quarantine;
   readonly #transport: FaultyTransport;
   readonly #driver: Driver<SecretSummary, SecretUpdate>;
-  readonly #victory: ResultPublisher;
+  readonly #publisher: ResultPublisher;
   readonly #end = Promise.withResolvers<InstanceEnd>();
   readonly #timers: NodeJS.Timeout[] = [];
   readonly #inputs: SlowInputs;
-  #inForce: PlanInForce;
-  #pulsing = false;
-  #begun = false;
-  #tickWaits = false;
-  /** Ends the delay of a robot that starts late on purpose. */
+  #activePlan: ActivePlan;
+  #polling = false;
+  #started = false;
+  #tickPending = false;
+  /** Resolved to end an injected start delay. */
   readonly #wake = Promise.withResolvers<void>();
   #lastContactMs = monotonicNowMs();
 
-  /** Settles when it has ended; it still has to be closed. */
+  /** Resolves when the instance has ended. The caller must still call `close()`. */
   readonly ended: Promise<InstanceEnd> = this.#end.promise;
 
   private constructor(
     options: RobotInstanceOptions,
     context: InstanceContext,
     share: Uint8Array | undefined,
-    inForce: PlanInForce,
+    activePlan: ActivePlan,
   ) {
-    const { store, robot: id, generation, run, reports, places } = context;
+    const { store, robot: id, generation, run, reporter, slots } = context;
     const { config } = run;
     this.#options = options;
     this.#share = share;
     this.#context = context;
-    this.#inForce = inForce;
-    this.#evidence = new Evidence(context);
+    this.#activePlan = activePlan;
+    this.#quarantine = new Quarantine(context);
     this.#inputs = new SlowInputs({
-      slowMs: () => this.#inForce.faults?.slowMs() ?? 0,
+      slowMs: () => this.#activePlan.faults?.slowMs() ?? 0,
       waitingMax: config.inboxMax,
-      overflowed: () => reports.note("lost", { reason: "too slow to take more" }),
+      onOverflow: () => reporter.record("lost", { reason: "input queue is full" }),
     });
-    const now = (): number => this.#inForce.faults?.now() ?? monotonicNowMs();
+    const now = (): number => this.#activePlan.faults?.now() ?? monotonicNowMs();
     const codec = secretCodec(config.secret.wordCount);
     const replica = new SecretReplica(id, config.secret.wordCount);
     const { exchange, fanout, quietMs } = config;
     this.#robot = new Robot({ id, generation, replica, exchange, fanout, quietMs, nowMs: now() });
     if (share !== undefined) {
       const words = codec.decodeUpdate(share);
-      if (words === undefined) throw new Error(`the share of ${id} in Redis does not decode`);
+      if (words === undefined) throw new Error(`cannot decode the share of ${id} stored in Redis`);
       replica.merge(words, { from: id, generation, seq: 0 });
     }
     const inner = new RedisStreamsTransport({
@@ -125,40 +125,40 @@ export class RobotInstance {
     });
     this.#transport = new FaultyTransport({
       inner,
-      plan: inForce.plan,
+      plan: activePlan.plan,
       seed: `${config.seed}:${generation}`,
       sharedSeed: config.seed,
-      robots: places,
+      robots: slots,
       startedAtMs: run.startedAtMs,
-      onFault: (fault) => this.#noteFault(fault),
+      onFault: (fault) => this.#recordFault(fault),
     });
-    this.#victory = new ResultPublisher({
+    this.#publisher = new ResultPublisher({
       ...context,
       dir: options.dir,
       out: options.out,
       read: () => replica.read(),
-      wrong: (reason) => this.#forged(reason),
-      failed: (reason) => this.#end.resolve({ kind: "failed", error: new Error(reason) }),
-      faults: () => this.#inForce.faults,
+      onDigestMismatch: (reason) => this.#onDigestMismatch(reason),
+      onFailure: (reason) => this.#end.resolve({ kind: "failed", error: new Error(reason) }),
+      faults: () => this.#activePlan.faults,
     });
     this.#driver = new Driver({
       robot: this.#robot,
       codec,
-      transport: throughInputs(this.#transport, this.#inputs),
+      transport: withInputDelay(this.#transport, this.#inputs),
       now,
       random: seededRandom(`${config.seed}:${id}:${generation}`),
-      events: reports,
-      quarantine: (evidence, reason, source) => void this.#evidence.keep(evidence, reason, source),
-      done: () => this.#victory.begin(),
+      events: reporter,
+      quarantine: (evidence, reason, source) => void this.#quarantine.add(evidence, reason, source),
+      done: () => this.#publisher.start(),
       panic: (violation, evidence, source) => void this.#panic(violation, evidence, source),
       failed: (error) => this.#end.resolve({ kind: "failed", error }),
     });
   }
 
   /**
-   * Reads what the robot needs from Redis.
+   * Loads the run configuration, the robot's share and the fault plan from Redis.
    *
-   * @throws Error when there is no such run or its data cannot be read.
+   * @throws Error if the run does not exist or its data cannot be read.
    */
   static async load(options: RobotInstanceOptions): Promise<RobotInstance> {
     const { store, robot, generation, host, logger } = options;
@@ -167,15 +167,15 @@ export class RobotInstance {
       store.share(robot),
       store.faults(),
     ]);
-    if (run === undefined) throw new Error(`there is no run ${store.run}`);
+    if (run === undefined) throw new Error(`run ${store.run} not found`);
     if (share === undefined && options.hasShare) {
       throw new Error(`the share of ${robot} is not in Redis`);
     }
-    const places = placeNames(run.config.robots);
-    const reports = new Reports(store, robot, generation, host);
-    const context = { store, robot, generation, run, places, reports, logger };
-    const inForce = await planInForce(faults.version, faults.plan, context);
-    return new RobotInstance(options, context, share, inForce);
+    const slots = slotNames(run.config.robots);
+    const reporter = new EventReporter(store, robot, generation, host);
+    const context = { store, robot, generation, run, slots, reporter, logger };
+    const activePlan = await activatePlan(faults.version, faults.plan, context);
+    return new RobotInstance(options, context, share, activePlan);
   }
 
   get gossipMs(): number {
@@ -186,65 +186,68 @@ export class RobotInstance {
     return this.#context.run.config.ticks === "timer";
   }
 
-  /** Begins to gossip, later if the fault plan requires it. */
+  /** Starts gossiping, after any start delay in the fault plan. */
   async start(): Promise<void> {
-    await this.#waitToBegin();
-    this.#begun = true;
-    const { reports } = this.#context;
+    await this.#waitForStartDelay();
+    this.#started = true;
+    const { reporter } = this.#context;
     const { known, total } = this.#progress();
-    reports.note("started", { alone: true, fields: { known, total } });
+    reporter.record("started", { alone: true, fields: { known, total } });
     await this.#driver.start();
-    await this.#pulse();
-    this.#timers.push(setInterval(() => void this.#pulse(), PULSE_MS));
-    this.#timers.push(setInterval(() => void reports.send().catch(() => {}), REPORT_MS));
+    await this.#poll();
+    this.#timers.push(setInterval(() => void this.#poll(), POLL_MS));
+    this.#timers.push(setInterval(() => void reporter.send().catch(() => {}), REPORT_MS));
     if (this.usesTimer) this.#timers.push(setInterval(() => this.tick(), this.gossipMs));
     this.#options.logger.debug({ event: "robot-started", known, total });
   }
 
-  /** Called once for each gossip period. */
+  /** Runs one gossip round. Called once per gossip interval. */
   tick(): void {
-    if (!this.#begun) return;
-    const { faults } = this.#inForce;
-    if (faults === undefined) this.#takeTick();
-    else faults.tick(() => this.#takeTick());
+    if (!this.#started) return;
+    const { faults } = this.#activePlan;
+    if (faults === undefined) this.#enqueueTick();
+    else faults.tick(() => this.#enqueueTick());
   }
 
   stop(): void {
     this.#end.resolve({ kind: "stopped" });
   }
 
-  /** Frees everything; the last reports leave first, if Redis answers. */
+  /** Releases all resources and flushes the remaining events if Redis is reachable. */
   async close(): Promise<void> {
     for (const timer of this.#timers) clearInterval(timer);
-    this.#inForce.faults?.close();
+    this.#activePlan.faults?.close();
     this.#inputs.close();
-    await this.#victory.close();
+    await this.#publisher.close();
     await this.#driver.stop();
-    this.#context.reports.note("stopped", { alone: true, fields: this.#progress() });
-    await this.#context.reports.send().catch(() => {});
+    this.#context.reporter.record("stopped", { alone: true, fields: this.#progress() });
+    await this.#context.reporter.send().catch(() => {});
   }
 
-  /** A slow robot that has not come to its last tick yet leaves the next one out. */
-  #takeTick(): void {
-    if (this.#tickWaits) return;
-    this.#tickWaits = true;
-    this.#inputs.take(() => {
-      this.#tickWaits = false;
+  /** Queues a tick, unless a slow robot has not processed the previous one yet. */
+  #enqueueTick(): void {
+    if (this.#tickPending) return;
+    this.#tickPending = true;
+    this.#inputs.enqueue(() => {
+      this.#tickPending = false;
       this.#driver.tick();
     });
   }
 
-  /** A fault may delay the first start, until the plan changes or the run ends. */
-  async #waitToBegin(): Promise<void> {
-    const lateMs = (this.#options.generation === 1 && this.#inForce.faults?.lateStartMs()) || 0;
+  /**
+   * Waits out an injected delay of the first start. Returns early if the plan changes or the run
+   * ends.
+   */
+  async #waitForStartDelay(): Promise<void> {
+    const lateMs = (this.#options.generation === 1 && this.#activePlan.faults?.lateStartMs()) || 0;
     if (lateMs === 0) return;
-    // At once, because it may be killed while it waits.
-    void this.#context.reports.send().catch(() => {});
+    // Report the fault now, because the robot may be killed while it waits.
+    void this.#context.reporter.send().catch(() => {});
     const timer = setTimeout(() => this.#wake.resolve(), lateMs);
-    const pulse = setInterval(() => void this.#pulse(), PULSE_MS);
+    const poll = setInterval(() => void this.#poll(), POLL_MS);
     await Promise.race([this.#wake.promise, this.ended]);
     clearTimeout(timer);
-    clearInterval(pulse);
+    clearInterval(poll);
   }
 
   #progress(): { known: number; total: number } {
@@ -252,49 +255,46 @@ export class RobotInstance {
     return { known, total };
   }
 
-  async #pulse(): Promise<void> {
-    if (this.#pulsing) return;
-    this.#pulsing = true;
+  async #poll(): Promise<void> {
+    if (this.#polling) return;
+    this.#polling = true;
     try {
       const { store, robot, generation } = this.#options;
-      const [pulse, lastGeneration] = await Promise.all([
-        store.pulse(),
-        store.lastGeneration(robot),
-      ]);
-      const { state, epoch, faultsVersion, robots } = pulse;
+      const [poll, lastGeneration] = await Promise.all([store.poll(), store.lastGeneration(robot)]);
+      const { state, epoch, faultsVersion, robots } = poll;
       this.#lastContactMs = monotonicNowMs();
       this.#robot.setPeers(new Roster(robots));
-      this.#transport.setRobots(robotsInOrder(this.#context.places, robots));
+      this.#transport.setRobots(robotsInOrder(this.#context.slots, robots));
       if (hasEnded(state)) this.stop();
-      // Who keeps its lease was paused for too long, and cannot end it.
+      // Exit on our own: the process that held our lease may be paused and unable to stop us.
       else if (lastGeneration > generation)
-        this.#end.resolve({ kind: "ousted", by: "another process" });
+        this.#end.resolve({ kind: "superseded", by: "another process" });
       else if (store.hasLostData(epoch)) await this.#restoreAfterDataLoss();
-      if (faultsVersion !== undefined && faultsVersion !== this.#inForce.version) {
-        await this.#takePlan();
+      if (faultsVersion !== undefined && faultsVersion !== this.#activePlan.version) {
+        await this.#reloadPlan();
       }
     } catch (error) {
       const silentMs = monotonicNowMs() - this.#lastContactMs;
       if (silentMs > this.#context.run.config.timeoutMs)
         this.#end.resolve({ kind: "failed", error });
     } finally {
-      this.#pulsing = false;
+      this.#polling = false;
     }
   }
 
-  /** A plan that cannot be used, put there by hand, leaves the one in force. */
-  async #takePlan(): Promise<void> {
+  /** Loads the new fault plan. If it is invalid (edited by hand), the current plan stays active. */
+  async #reloadPlan(): Promise<void> {
     const { version, plan } = await this.#options.store.faults();
     if (plan === undefined) {
       this.#options.logger.warn({ event: "plan-refused", version });
-      this.#inForce = { ...this.#inForce, version };
+      this.#activePlan = { ...this.#activePlan, version };
       return;
     }
-    const next = await planInForce(version, plan, this.#context);
-    this.#inForce.faults?.close();
-    this.#inForce = next;
+    const next = await activatePlan(version, plan, this.#context);
+    this.#activePlan.faults?.close();
+    this.#activePlan = next;
     this.#transport.setPlan(plan);
-    this.#inputs.hurry();
+    this.#inputs.flush();
     this.#wake.resolve();
   }
 
@@ -305,12 +305,15 @@ export class RobotInstance {
     await store.restore({ ...this.#context.run, state: "running" }, shares, async () => {
       const entry = { host, pid: process.pid, generation, state: "running" } as const;
       if (await store.addRobot(robot, entry)) await store.nextGeneration(robot, generation - 1);
-      await store.restoreFaults(this.#inForce.version, this.#inForce.plan);
-      await this.#victory.reassert();
+      await store.restoreFaults(this.#activePlan.version, this.#activePlan.plan);
+      await this.#publisher.reassert();
     });
   }
 
-  /** If it started without its share because Redis had lost it, it may be there again. */
+  /**
+   * Fetches the share if the robot started without it. It may have been restored since Redis lost
+   * it.
+   */
   async #fetchShare(): Promise<void> {
     if (this.#share !== undefined) return;
     const { store, robot, generation } = this.#options;
@@ -322,9 +325,9 @@ export class RobotInstance {
     this.#share = share;
   }
 
-  #noteFault(fault: Fault): void {
-    const rule = this.#inForce.plan.rules[fault.rule];
-    this.#context.reports.note(fault.kind, {
+  #recordFault(fault: Fault): void {
+    const rule = this.#activePlan.plan.rules[fault.rule];
+    this.#context.reporter.record(fault.kind, {
       count: fault.count,
       peer: fault.to,
       messageId: fault.label?.id,
@@ -337,23 +340,26 @@ export class RobotInstance {
     evidence: Uint8Array,
     source: MessageSource,
   ): Promise<void> {
-    this.#evidence.violated(violation);
-    // First of all, the message must never be read again.
-    for (let tries = 1; tries <= FORGET_TRIES_MAX; tries++) {
+    this.#quarantine.reportViolation(violation);
+    // Delete the message first, so that it cannot crash the next generation too.
+    for (let tries = 1; tries <= DISCARD_ATTEMPTS_MAX; tries++) {
       try {
-        await this.#transport.forget(source);
+        await this.#transport.discard(source);
         break;
       } catch {
-        await sleep(FORGET_RETRY_MS);
+        await sleep(DISCARD_RETRY_MS);
       }
     }
-    await this.#evidence.keep(evidence, violation.message, source);
+    await this.#quarantine.add(evidence, violation.message, source);
     this.#end.resolve({ kind: "panic", reason: violation.message });
   }
 
-  /** The result is not the secret: only a new instance, from its own share, can get it right. */
-  #forged(reason: string): void {
-    this.#evidence.forged(reason);
+  /**
+   * Ends this instance after a digest mismatch. Only a restart from the original share discards the
+   * forged words.
+   */
+  #onDigestMismatch(reason: string): void {
+    this.#quarantine.reportDigestMismatch(reason);
     this.#end.resolve({ kind: "panic", reason });
   }
 }

@@ -6,85 +6,95 @@
 import type { ConnectionOptions } from "node:tls";
 import { Redis, type RedisOptions } from "ioredis";
 
-import { isForbidden, REDIS_VERSION_MIN } from "./refusal.ts";
+import { isForbidden, REDIS_VERSION_MIN } from "./errors.ts";
 import { tlsOptions } from "./tls.ts";
 import { parseRedisUrl, type RedisAddress } from "./url.ts";
 
 /**
- * What a connection is for.
- *
- * - `commands`: a command settles within its timeout, is never sent twice and never waits for a
- *   lost connection. After a failure it is unknown whether Redis ran it.
- * - `blocking`: for `XREAD BLOCK` and the like, one at a time; otherwise as `commands`.
- * - `bullmq`: waits and sends again for ever, as BullMQ demands.
+ * The purpose of a connection, which determines its timeouts and retries.
+ * - `commands`: a command settles within its timeout and is never resent or queued offline. After a
+ *   failure, Redis may or may not have executed it.
+ * - `blocking`: like `commands`, but for one blocking command at a time, such as `XREAD BLOCK`.
+ * - `bullmq`: queues and retries commands indefinitely, as BullMQ requires.
  */
 export type RedisRole = "commands" | "blocking" | "bullmq";
 
 export interface ConnectOptions {
   /** @default "commands" */
   readonly role?: RedisRole;
-  /** Shown by `CLIENT LIST`. Without spaces. */
+  /** Connection name shown by `CLIENT LIST`. Must not contain spaces. */
   readonly name?: string;
-  /** `commands`: how long a command may take; {@linkcode COMMAND_TIMEOUT_MS} unless given. */
+  /**
+   * Command timeout for the `commands` role, in milliseconds.
+   *
+   * @default {@linkcode COMMAND_TIMEOUT_MS}
+   */
   readonly commandTimeoutMs?: number;
-  /** `blocking`: the longest BLOCK that is used; {@linkcode BLOCK_MS_MAX} unless given. */
+  /**
+   * Longest BLOCK argument used with the `blocking` role, in milliseconds.
+   *
+   * @default {@linkcode BLOCK_MS_MAX}
+   */
   readonly blockMsMax?: number;
   /** Receives every connection error. They may be ignored, because ioredis reconnects. */
   readonly onError?: (error: Error) => void;
-  /** Where the TLS files are named; the process's environment unless given. */
+  /** Environment that holds the TLS file paths. @default process.env */
   readonly env?: NodeJS.ProcessEnv;
 }
 
-/** A healthy Redis answers in a millisecond; 2 s ride out a fork or a slow disk, no more. */
+/** A healthy Redis responds within a millisecond; 2 s allows for a fork or a slow disk. */
 export const COMMAND_TIMEOUT_MS = 2_000;
-/** A blocking read gives control back this often, so that a close never waits longer. */
-export const BLOCK_MS_MAX = 1_000;
-/** How much later than its BLOCK a reply may come before the connection counts as dead. */
-export const BLOCK_GRACE_MS = 2_000;
-/** A round trip round the world with TLS takes under a second. */
-export const CONNECT_TIMEOUT_MS = 5_000;
-/** A Redis that has answered before is connected within milliseconds. */
+/** Maximum duration of a blocking read, which also bounds how long closing waits for it. */
+const BLOCK_MS_MAX = 1_000;
+/** Time past the BLOCK timeout after which a connection without a reply is considered dead. */
+const BLOCK_GRACE_MS = 2_000;
+/** Even an intercontinental TLS connection takes less than a second. */
+const CONNECT_TIMEOUT_MS = 5_000;
+/** Default timeout of `whenReady`. Connecting to a reachable Redis takes milliseconds. */
 const READY_MS_MAX = 5_000;
-/** Without a byte for this long while commands are unanswered, the connection counts as dead. */
-export const SILENCE_MS_MAX = 5_000;
-/** BullMQ blocks up to 10 s, so its silence must be longer. */
-export const BULLMQ_SILENCE_MS_MAX = 15_000;
-/** Retries start quick, as most losses are a restart next door. */
+/** A connection with pending commands is considered dead after this long without data. */
+const SILENCE_MS_MAX = 5_000;
+/** BullMQ blocks for up to 10 s, so its socket timeout must be longer. */
+const BULLMQ_SILENCE_MS_MAX = 15_000;
+/** The backoff starts small because most disconnects are quick local restarts. */
 const RETRY_STEP_MS = 25;
-/** A run must be back within 2 s of its Redis, so no pause between two attempts exceeds this. */
-export const RETRY_MS_MAX = 250;
-/** How long a peer may take to answer the last commands and hang up; then we do. */
-const HANG_UP_MS_MAX = 500;
-/** `close` is over by then: the pause before the next attempt and the hanging up are shorter. */
+/** Maximum reconnect delay, chosen so that a run recovers within 2 s of Redis coming back. */
+const RETRY_MS_MAX = 250;
+/**
+ * Time the server gets to send its last replies and close the connection before we destroy the
+ * socket.
+ */
+const DISCONNECT_TIMEOUT_MS = 500;
+/** Upper bound for `close`. It exceeds both the reconnect delay and the disconnect timeout. */
 const CLOSE_MS_MAX = 1_000;
 
 /**
- * Connects to the Redis at `url` and stays connected until it is closed. Returns at once: await
- * {@linkcode whenReady} before the first command, as `commands` and `blocking` reject what they
- * cannot send.
+ * Creates a client for `url` that reconnects until it is closed. Await {@linkcode whenReady} before
+ * the first command, because the `commands` and `blocking` roles reject commands while
+ * disconnected.
  *
- * @throws UserError when `url` is not one or a TLS file cannot be read.
+ * @throws UserError if `url` is invalid or a TLS file cannot be read.
  */
 export function connect(url: string, options: ConnectOptions = {}): Redis {
   const redis = new Redis({
     ...addressOptions(url, options.env ?? process.env),
     ...(options.name !== undefined && { connectionName: options.name }),
     connectTimeout: CONNECT_TIMEOUT_MS,
-    disconnectTimeout: HANG_UP_MS_MAX,
+    disconnectTimeout: DISCONNECT_TIMEOUT_MS,
     retryStrategy: retryMs,
-    // While Redis loads its data ioredis would wait a second or more before it asks again.
+    // By default, ioredis waits a second or more between checks while Redis is loading its data.
     maxLoadingRetryTime: RETRY_MS_MAX,
     ...roleOptions(options),
   });
-  return quiet(redis, options.onError);
+  return suppressWarnings(redis, options.onError);
 }
 
 export type AddressOptions = Omit<RedisAddress, "tls"> & { readonly tls?: ConnectionOptions };
 
 /**
- * The address in `url` with its TLS options, for ioredis.
+ * Converts `url` to ioredis address and TLS options.
  *
- * @throws UserError when `url` is not one or a TLS file cannot be read.
+ * @throws UserError if `url` is invalid or a TLS file cannot be read.
  */
 export function addressOptions(url: string, env: NodeJS.ProcessEnv): AddressOptions {
   const { tls, ...address } = parseRedisUrl(url);
@@ -92,22 +102,22 @@ export function addressOptions(url: string, env: NodeJS.ProcessEnv): AddressOpti
 }
 
 /**
- * Keeps a client and its duplicates, which BullMQ makes, from printing on stderr. ioredis prints errors that
- * have no listener. Both ask for INFO on each new connection and print a warning each time if the user may
- * not ask or if keys may be evicted: `findRedis` has already reported that.
+ * Prevents a client, and the duplicates BullMQ creates from it, from writing to stderr. ioredis
+ * prints errors that have no listener. Both libraries also send INFO on every connection and warn
+ * if it is denied or eviction is enabled, which `findRedis` has already checked.
  */
-function quiet(redis: Redis, onError: (error: Error) => void = () => {}): Redis {
+function suppressWarnings(redis: Redis, onError: (error: Error) => void = () => {}): Redis {
   redis.on("error", onError);
   const copy = redis.duplicate.bind(redis);
-  const duplicate = (override?: Partial<RedisOptions>): Redis => quiet(copy(override));
-  const ask = redis.info.bind(redis);
+  const duplicate = (override?: Partial<RedisOptions>): Redis => suppressWarnings(copy(override));
+  const originalInfo = redis.info.bind(redis);
   type Callback = (error: unknown, text?: string) => void;
-  const info = async (...given: (string | Callback)[]): Promise<string> => {
-    const sections = given.filter((each) => typeof each === "string");
-    const callback = given.find((each) => typeof each === "function");
+  const info = async (...args: (string | Callback)[]): Promise<string> => {
+    const sections = args.filter((each) => typeof each === "string");
+    const callback = args.find((each) => typeof each === "function");
     let text: string;
     try {
-      text = (await ask(...sections)).replace(/^maxmemory_policy:.*/m, "");
+      text = (await originalInfo(...sections)).replace(/^maxmemory_policy:.*/m, "");
     } catch (error) {
       if (!isForbidden(error)) {
         callback?.(error);
@@ -122,10 +132,10 @@ function quiet(redis: Redis, onError: (error: Error) => void = () => {}): Redis 
 }
 
 /**
- * Resolves when `redis` can take commands, at once if it can now.
+ * Resolves once `redis` is ready for commands.
  *
- * @throws Error when that takes longer than `timeoutMs` or it was closed; the message is the last
- * connection error.
+ * @throws Error if `timeoutMs` elapses or the client is closed. The last connection error is used
+ *   if there is one.
  */
 export function whenReady(redis: Redis, timeoutMs = READY_MS_MAX): Promise<void> {
   if (redis.status === "ready") return Promise.resolve();
@@ -147,9 +157,9 @@ export function whenReady(redis: Redis, timeoutMs = READY_MS_MAX): Promise<void>
 }
 
 /**
- * Closes `redis` after the replies that are on their way: Redis answers what it has received before
- * it hangs up, except for a blocked read. Whatever else waits is rejected. Takes at most a second,
- * never rejects, and is idempotent.
+ * Closes `redis` gracefully. Commands that Redis has already received get their replies, except
+ * blocking reads; all other pending commands are rejected. Idempotent, takes at most a second and
+ * never rejects.
  */
 export async function close(redis: Redis): Promise<void> {
   if (redis.status === "end") return;
@@ -171,7 +181,7 @@ function roleOptions(options: ConnectOptions): RoleOptions {
   if (role === "bullmq") {
     return { maxRetriesPerRequest: null, socketTimeout: BULLMQ_SILENCE_MS_MAX };
   }
-  // A blocking read may never settle after a reconnect, so both ends of it are watched.
+  // A blocking read may never settle after a reconnect, so set both a command and a socket timeout.
   const timeoutMs =
     role === "blocking" ? (options.blockMsMax ?? BLOCK_MS_MAX) + BLOCK_GRACE_MS : commandTimeoutMs;
   return {
@@ -182,13 +192,16 @@ function roleOptions(options: ConnectOptions): RoleOptions {
 }
 
 const sendOnce: RoleOptions = {
-  // Its length is unlimited.
+  // The offline queue is unbounded.
   enableOfflineQueue: false,
-  // Rejects every unanswered command the moment the connection is lost.
+  // Reject all pending commands as soon as the connection is lost.
   maxRetriesPerRequest: 0,
 };
 
-/** The pause before the `attempt`-th try. It is random because many robots lose Redis at once. */
+/**
+ * Returns the delay before a reconnect attempt, with jitter because many robots disconnect
+ * together.
+ */
 function retryMs(attempt: number): number {
   return Math.min(attempt * RETRY_STEP_MS, RETRY_MS_MAX) * (0.5 + Math.random() / 2);
 }

@@ -10,18 +10,18 @@ import type { StreamEntry } from "../transport/redis/stream_entry.ts";
 import { monotonicNowMs } from "../platform/clock.ts";
 import { execAll } from "./pipeline.ts";
 import type { RunKeys } from "./keys.ts";
-import { askRedisOffsetMs, entryTimeMs } from "./redis_clock.ts";
+import { fetchRedisOffsetMs, entryTimeMs } from "./redis_clock.ts";
 import { compareIds, newestId, nextEntries } from "./scan_stream.ts";
 
-/** Events kept: enough for the whole of a usual run, some 20 MB at most. */
+/** Maximum length of the event stream: enough for a typical run, and about 20 MB at most. */
 const EVENTS_MAX = 100_000;
 
-/** Bytes kept of each: enough to see what it was, 40 MB at most for all. */
+/** Bytes stored per quarantined message: enough to identify it, and at most 40 MB in total. */
 const EVIDENCE_BYTES_MAX = 4096;
 
 const QUARANTINE_MAX = 10_000;
 
-/** Appends events, oldest first; their times are on the scale of {@linkcode monotonicNowMs}. */
+/** Appends events in order. Their timestamps must come from {@linkcode monotonicNowMs}. */
 export async function appendEvents(
   redis: Redis,
   keys: RunKeys,
@@ -42,21 +42,21 @@ export async function appendEvents(
 export interface Quarantined {
   readonly robot: RobotId;
   readonly reason: string;
-  /** Its id in the robot's inbox. */
+  /** Entry ID of the message in the robot's inbox. */
   readonly source: string;
   readonly evidence: Uint8Array;
 }
 
-export async function quarantine(redis: Redis, keys: RunKeys, refused: Quarantined): Promise<void> {
-  const { robot, reason, source, evidence } = refused;
+export async function quarantine(redis: Redis, keys: RunKeys, message: Quarantined): Promise<void> {
+  const { robot, reason, source, evidence } = message;
   const fields = ["robot", robot, "reason", reason, "source", source] as const;
   const body = Buffer.from(evidence.subarray(0, EVIDENCE_BYTES_MAX));
   await redis.xadd(keys.quarantine, "MAXLEN", "~", QUARANTINE_MAX, "*", ...fields, "body", body);
 }
 
 /**
- * Reads a run's events in order, from the first that Redis still has, with times on the scale of
- * {@linkcode monotonicNowMs}.
+ * Reads a run's events in order, starting with the oldest retained one. Timestamps are converted to
+ * the local {@linkcode monotonicNowMs} clock.
  */
 export class EventReader {
   readonly #redis: Redis;
@@ -64,15 +64,15 @@ export class EventReader {
   #lastId = "0-0";
   #offsetMs: number | undefined;
 
-  /** @param redis A client for blocking reads, for this reader alone. */
+  /** @param redis A dedicated client for blocking reads. */
   constructor(redis: Redis, keys: RunKeys) {
     this.#redis = redis;
     this.#keys = keys;
   }
 
-  /** The next events; empty when there are none within `blockMs`. */
+  /** Returns the next events, or an empty array if none arrive within `blockMs`. */
   async read(blockMs: number): Promise<HearsayEvent[]> {
-    const offsetMs = (this.#offsetMs ??= await askRedisOffsetMs(this.#redis));
+    const offsetMs = (this.#offsetMs ??= await fetchRedisOffsetMs(this.#redis));
     const after = new Map([[this.#keys.events, this.#lastId]]);
     const [[, entries] = ["", []]] = await nextEntries(this.#redis, after, blockMs);
     this.#lastId = entries.at(-1)?.id ?? this.#lastId;
@@ -80,8 +80,8 @@ export class EventReader {
   }
 
   /**
-   * Starts over if Redis has lost its data and its ids are smaller than before (because its clock
-   * is behind); otherwise continues.
+   * Rewinds to the start if the stream's IDs have gone backward, which happens when Redis loses its
+   * data and its clock is behind.
    */
   async resynchronize(): Promise<void> {
     this.#offsetMs = undefined;
@@ -91,9 +91,9 @@ export class EventReader {
 }
 
 /**
- * The event in an entry of the stream; `undefined` when it is none.
+ * Decodes a stream entry, or returns `undefined` if it is not a valid event.
  *
- * @param offsetMs As {@linkcode askRedisOffsetMs} gives it.
+ * @param offsetMs Clock offset from {@linkcode fetchRedisOffsetMs}.
  */
 export function eventOf({ id, body }: StreamEntry, offsetMs = 0): HearsayEvent | undefined {
   return body && decodeEvent(body, entryTimeMs(id) + offsetMs);

@@ -1,6 +1,6 @@
 /**
- * Every key of a run in Redis. A robot's own keys carry its name as hash tag and BullMQ's prefix
- * carries the run's, so that a Redis Cluster spreads them; nothing else is ever touched.
+ * All Redis keys that a run uses. Per-robot keys use the robot name as their hash tag and BullMQ
+ * keys use the run name, so that Redis Cluster could distribute them.
  *
  * @module
  */
@@ -8,7 +8,7 @@ import type { RobotId } from "../engine/ids.ts";
 
 declare const brand: unique symbol;
 
-/** Names one run: 1 to 64 letters, digits, `_`, `.` or `-`, beginning with a letter or a digit. */
+/** A run name: 1 to 64 letters, digits, `_`, `.` or `-`, starting with a letter or digit. */
 export type RunName = string & { readonly [brand]: "RunName" };
 
 const RUN_NAME = /^[A-Za-z0-9][A-Za-z0-9_.-]{0,63}$/;
@@ -17,29 +17,29 @@ export function isRunName(text: string): text is RunName {
   return RUN_NAME.test(text);
 }
 
-/** What a user must be allowed for all runs, as ACL writes it: our own keys, and BullMQ's. */
+/** ACL key patterns that a Redis user needs for hearsay's keys and BullMQ's. */
 export const KEY_PERMISSIONS = { own: "~hearsay:*", bullmq: "~{hearsay:*" } as const;
 
 export interface RunKeys {
-  /** All keys but BullMQ's begin with this. */
+  /** Prefix of all keys except BullMQ's. */
   readonly prefix: string;
-  /** Hash: `config` (JSON), `state`, `startedAtMs`, `id`, and how it ended. */
+  /** Hash: `config` (JSON), `state`, `startedAtMs`, `id` and the outcome. */
   readonly run: string;
-  /** Hash: robot -> JSON of host, pid, generation, state. */
+  /** Hash: robot -> JSON with `host`, `pid`, `boot` (the generation) and `state`. */
   readonly roster: string;
-  /** Hash: host -> JSON of its capacity and its heartbeat counter. */
+  /** Hash: host -> JSON with its capacity and heartbeat counter. */
   readonly hosts: string;
   /** Hash: robot -> its initial share (secret.proto: Update), from which it restarts. */
   readonly shares: string;
-  /** Hash: robot -> how often it has been started. */
+  /** Hash: robot -> number of starts. */
   readonly generations: string;
-  /** Hash: the fault plan in force: `version`, `plan` (JSON). */
+  /** Hash: `version` and `plan` (JSON) of the active fault plan. */
   readonly faults: string;
-  /** String, SET NX: JSON of claimant, generation, digest. */
+  /** String, written with SET NX: JSON with `claimant`, `boot` (the generation) and `digest`. */
   readonly winner: string;
-  /** Stream: what robots and hosts report (events.proto). */
+  /** Stream: events from robots and hosts (events.proto). */
   readonly events: string;
-  /** Stream: messages that broke an invariant or did not decode, with the reason. */
+  /** Stream: messages that violated an invariant or failed to decode, with the reason. */
   readonly quarantine: string;
   /** Stream: commands to the process that runs a robot: `command`, `robot`. */
   readonly control: string;

@@ -6,13 +6,13 @@
 import type { ChainableCommander } from "ioredis";
 
 /**
- * Sends a pipeline or transaction; returns the replies in order.
+ * Executes a pipeline or transaction and returns the replies in order.
  *
- * @throws Error the first failure among its commands.
+ * @throws Error from the first command that failed.
  */
 export async function execAll(pipeline: ChainableCommander): Promise<unknown[]> {
   const replies = await pipeline.exec();
-  if (replies === null) throw new Error("the transaction was abandoned");
+  if (replies === null) throw new Error("the transaction was aborted");
   return replies.map(([error, value]) => {
     if (error) throw error;
     return value;

@@ -1,8 +1,8 @@
 /**
- * One time for a run on several machines: that of its Redis. Times that processes share are in it:
- * when the run began, and the ids of stream entries. A process converts them to its own {@linkcode
- * monotonicNowMs} as it reads them. So clocks of two machines are never compared, and a clock that
- * jumps changes nothing.
+ * Uses the Redis clock as the common time base of a multi-machine run. Shared timestamps (the start
+ * time and stream entry IDs) are in Redis time, and each process converts them to its own
+ * {@linkcode monotonicNowMs}. Wall clocks of different machines are never compared, so their skew
+ * and jumps have no effect.
  *
  * @module
  */
@@ -10,25 +10,24 @@ import type { Redis } from "ioredis";
 import { monotonicNowMs } from "../platform/clock.ts";
 
 /**
- * The difference between {@linkcode monotonicNowMs} and the time of Redis, exact to half of the
- * round trip.
+ * Computes {@linkcode monotonicNowMs} minus Redis time, accurate to half a round trip.
  *
- * @param time The reply to `TIME`: seconds and microseconds.
- * @param askedMs When `TIME` was sent; the reply has just arrived.
+ * @param time The `TIME` reply that just arrived: seconds and microseconds.
+ * @param sentAtMs When `TIME` was sent.
  */
-export function redisOffsetMs(time: readonly (number | string)[], askedMs: number): number {
+export function redisOffsetMs(time: readonly (number | string)[], sentAtMs: number): number {
   const [seconds, micros] = time.map(Number);
   const redisMs = seconds! * 1000 + micros! / 1000;
-  return (askedMs + monotonicNowMs()) / 2 - redisMs;
+  return (sentAtMs + monotonicNowMs()) / 2 - redisMs;
 }
 
-/** Asks Redis for its time; see {@linkcode redisOffsetMs}. */
-export async function askRedisOffsetMs(redis: Redis): Promise<number> {
-  const askedMs = monotonicNowMs();
-  return redisOffsetMs(await redis.time(), askedMs);
+/** Sends `TIME` and returns the clock offset; see {@linkcode redisOffsetMs}. */
+export async function fetchRedisOffsetMs(redis: Redis): Promise<number> {
+  const sentAtMs = monotonicNowMs();
+  return redisOffsetMs(await redis.time(), sentAtMs);
 }
 
-/** When Redis made the stream entry with this id, by its clock. */
+/** Extracts the creation time, on the Redis clock, from a stream entry ID. */
 export function entryTimeMs(id: string): number {
   return Number(id.split("-")[0]);
 }

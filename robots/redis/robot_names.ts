@@ -1,20 +1,21 @@
 /**
- * The robots of a run that are dealt a share, in an order that is the same in every process.
+ * Names of a run's slots (the robots that are assigned a share), in the same order in every
+ * process.
  *
  * @module
  */
 import { type RobotId, robotName } from "../engine/ids.ts";
 
-export function placeNames(robots: number): RobotId[] {
+export function slotNames(robots: number): RobotId[] {
   return Array.from({ length: robots }, (_, i) => robotName(i));
 }
 
-/** All robots of a run in one order: its places, then those that joined, by name. */
+/** Orders robots deterministically: slots first, then robots that joined later, sorted by name. */
 export function robotsInOrder(
-  places: readonly RobotId[],
+  slots: readonly RobotId[],
   robots: readonly RobotId[],
 ): readonly RobotId[] {
-  const dealt = new Set(places);
-  const joined = robots.filter((robot) => !dealt.has(robot));
-  return joined.length === 0 ? places : [...places, ...joined.sort()];
+  const assigned = new Set(slots);
+  const joined = robots.filter((robot) => !assigned.has(robot));
+  return joined.length === 0 ? slots : [...slots, ...joined.sort()];
 }

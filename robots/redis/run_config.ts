@@ -1,19 +1,19 @@
 /**
- * The configuration that all processes of a run share. It is kept in Redis, so that a robot needs
- * only the address of Redis and the name of the run.
+ * The configuration shared by all processes of a run. It is stored in Redis, so a robot only needs
+ * the Redis URL and the run name.
  *
  * @module
  */
 import type { Exchange } from "../engine/robot.ts";
 
-/** Where ticks come from: BullMQ jobs, or a timer in each process for very short periods. */
+/** Source of gossip ticks: BullMQ jobs, or an in-process timer for very short intervals. */
 export type TickSource = "bullmq" | "timer";
 
 export interface RunConfig {
-  /** The command that made it: its version, for processes of other machines. */
+  /** The hearsay version that created the run, for compatibility checks on other machines. */
   readonly version: string;
   readonly seed: string;
-  /** Places dealt. More robots may join, with an empty share. */
+  /** Number of slots. Additional robots may join with an empty share. */
   readonly robots: number;
   readonly copies: number;
   readonly gossipMs: number;
@@ -23,22 +23,22 @@ export interface RunConfig {
   readonly exchange: Exchange;
   readonly fanout: number;
   readonly ticks: TickSource;
-  /** Name of the folder for results, on each machine. @default the run's name */
+  /** Name of the results directory on each machine. @default the run name */
   readonly directory?: string | undefined;
   readonly secret: SecretManifest;
 }
 
-/** What the result is checked against; it does not reveal the secret. */
+/** Metadata for verifying the result without revealing the secret. */
 export interface SecretManifest {
   readonly wordCount: number;
   readonly bytes: number;
   readonly sha256: string;
 }
 
-/** `dealing` until every share is there, then `running`, then how it ended. */
+/** `dealing` while shares are being distributed, then `running`, then the outcome. */
 export type RunState = "dealing" | "running" | "won" | "stopped" | "failed";
 
-/** Whether robots and hosts have nothing left to do. */
+/** Checks whether `state` is terminal. */
 export function hasEnded(state: RunState | undefined): boolean {
   return state === "won" || state === "stopped" || state === "failed";
 }
@@ -47,6 +47,6 @@ export interface RosterEntry {
   readonly host: string;
   readonly pid: number;
   readonly generation: number;
-  /** `failed`: its restart budget is spent. */
+  /** `failed` means that the robot's restart budget is exhausted. */
   readonly state: "running" | "restarting" | "stopped" | "failed";
 }

@@ -1,6 +1,5 @@
 /**
- * One run in Redis: its configuration, shares and fault plan, which robot runs where, and how it
- * ended.
+ * Stores a run in Redis: its configuration, shares, fault plan, roster and outcome.
  *
  * @module
  */
@@ -13,10 +12,16 @@ import { FaultInjector } from "../faults/fault_injector.ts";
 import { monotonicNowMs } from "../platform/clock.ts";
 import { appendEvents } from "./event_stream.ts";
 import type { RosterEntry, RunConfig, RunState } from "./run_config.ts";
+import {
+  decodeRosterEntry,
+  decodeRunConfig,
+  encodeRosterEntry,
+  encodeRunConfig,
+} from "./stored_json.ts";
 import { sleep } from "../platform/deadline.ts";
 import { execAll } from "./pipeline.ts";
 import { type RunKeys, runKeys, type RunName } from "./keys.ts";
-import { askRedisOffsetMs, redisOffsetMs } from "./redis_clock.ts";
+import { fetchRedisOffsetMs, redisOffsetMs } from "./redis_clock.ts";
 
 const END_SCRIPT = `
 local state, id = unpack(redis.call('HMGET', KEYS[1], 'state', 'id'))
@@ -25,22 +30,22 @@ if state == 'won' or state == 'stopped' or state == 'failed' then return state e
 redis.call('HSET', KEYS[1], 'state', unpack(ARGV, 2))
 return ''`;
 
-/** Pause between two checks of a deal that is under way. */
-const DEAL_LOOK_MS = 50;
+/** Polling interval while shares are being distributed. */
+const SHARES_POLL_MS = 50;
 
-/** A deal takes well under a second; this is half a minute. */
-const DEAL_LOOKS_MAX = 600;
+/** Allows 30 s for distributing shares, which normally takes well under a second. */
+const SHARES_POLLS_MAX = 600;
 
-/** Polled by robots and hosts, in one round trip. */
-export interface RunPulse {
+/** The run status that robots and hosts poll, fetched in one round trip. */
+export interface PolledRunState {
   /** `undefined` when Redis has lost the run. */
   readonly state: RunState | undefined;
   /**
-   * Changes when Redis has lost its data, so that every process restores what it knows, not only
-   * the first to notice. `undefined` until one has begun.
+   * Changes after Redis loses its data, so that every process restores its part, not only the first
+   * to notice. `undefined` until a restore has started.
    */
   readonly epoch: string | undefined;
-  /** Version of the fault plan in force; `undefined` when there is none. */
+  /** Version of the active fault plan, if any. */
   readonly faultsVersion: string | undefined;
   readonly robots: RobotId[];
 }
@@ -48,22 +53,22 @@ export interface RunPulse {
 export interface RunDescription {
   readonly config: RunConfig;
   readonly state: RunState;
-  /** When the deal was complete, on the scale of {@linkcode monotonicNowMs} here. */
+  /** When share distribution finished, on the local {@linkcode monotonicNowMs} clock. */
   readonly startedAtMs: number;
-  /** @see RunPulse */
+  /** @see PolledRunState */
   readonly epoch?: string | undefined;
 }
 
 /**
- * Bound to the run that it saw first. Once a later run has the same name, this one counts as
- * stopped, and this store cannot end the later one.
+ * Redis access for one run. The store binds to the first run ID it sees. If a later run reuses the
+ * name, the store reports `stopped` and cannot end the later run.
  */
 export class RunStore {
   readonly run: RunName;
   readonly keys: RunKeys;
   readonly redis: Redis;
   #id: string | undefined;
-  /** Of the data that this process has seen or restored. */
+  /** Epoch of the data that this process first saw or last restored. */
   #epoch: string | undefined;
 
   constructor(redis: Redis, run: RunName) {
@@ -72,13 +77,13 @@ export class RunStore {
     this.keys = runKeys(run);
   }
 
-  /** Takes the name for a new run; `false` when it is in use. */
+  /** Creates the run. Returns `false` if the name is in use. */
   async create(config: RunConfig): Promise<boolean> {
     const [id, epoch] = [randomUUID(), randomUUID()];
-    // In one transaction, so that a run always has a state.
+    // Use one transaction, so that a run always has a state.
     const steps = this.redis
       .multi()
-      .hsetnx(this.keys.run, "config", JSON.stringify(config))
+      .hsetnx(this.keys.run, "config", encodeRunConfig(config))
       .hsetnx(this.keys.run, "state", "dealing")
       .hsetnx(this.keys.run, "epoch", epoch)
       .hsetnx(this.keys.run, "id", id);
@@ -87,19 +92,22 @@ export class RunStore {
     return created === 1;
   }
 
-  /** Opens the run for robots: every share is in place. Returns when, as {@linkcode describe} does. */
+  /**
+   * Marks the run as running once all shares are stored. Returns the start time on the local
+   * monotonic clock.
+   */
   async open(): Promise<number> {
-    const offsetMs = await askRedisOffsetMs(this.redis);
+    const offsetMs = await fetchRedisOffsetMs(this.redis);
     const startedAtMs = monotonicNowMs();
     const opened = { state: "running", startedAtMs: startedAtMs - offsetMs };
     await this.redis.hset(this.keys.run, opened);
     return startedAtMs;
   }
 
-  /** `undefined` when there is no such run. */
+  /** Reads the run's configuration and state, or returns `undefined` if it does not exist. */
   async describe(): Promise<RunDescription | undefined> {
     const fields = ["config", "state", "startedAtMs", "epoch", "id"] as const;
-    const askedMs = monotonicNowMs();
+    const sentAtMs = monotonicNowMs();
     const steps = this.redis
       .pipeline()
       .time()
@@ -108,48 +116,49 @@ export class RunStore {
     const [config, state, startedAtMs, epoch, id] = values as (string | null)[];
     if (!config) return undefined;
     this.#epoch ??= epoch ?? undefined;
-    const offsetMs = redisOffsetMs(time as string[], askedMs);
+    const offsetMs = redisOffsetMs(time as string[], sentAtMs);
     return {
-      config: JSON.parse(config) as RunConfig,
+      config: decodeRunConfig(config),
       state: this.#stateOf(state, id) ?? "running",
       startedAtMs: startedAtMs ? Number(startedAtMs) + offsetMs : 0,
       epoch: epoch ?? undefined,
     };
   }
 
-  /** As {@linkcode describe}, but waits for the deal to be complete: before, shares are missing. */
+  /** Like {@linkcode describe}, but waits until all shares are distributed. */
   async describeOpen(): Promise<RunDescription | undefined> {
-    for (let looks = 1; ; looks++) {
+    for (let polls = 1; ; polls++) {
       const description = await this.describe();
       if (description?.state !== "dealing") return description;
-      if (looks === DEAL_LOOKS_MAX) throw new Error(`the deal of ${this.run} was never completed`);
-      await sleep(DEAL_LOOK_MS);
+      if (polls === SHARES_POLLS_MAX)
+        throw new Error(`timed out waiting for the shares of run ${this.run}`);
+      await sleep(SHARES_POLL_MS);
     }
   }
 
   /**
-   * Whether Redis has lost its data since this process first saw the run or last restored it.
+   * Checks whether Redis has lost its data since this process first saw or last restored the run.
    *
-   * @param epoch The one that is there now.
+   * @param epoch The epoch currently stored in Redis.
    */
   hasLostData(epoch: string | undefined): boolean {
     return epoch === undefined || epoch !== this.#epoch;
   }
 
   /**
-   * Restores what Redis has lost; never changes what is there. Returns the epoch that this began, or
-   * that another process had begun.
+   * Restores missing data without overwriting existing values. Returns the current epoch, which
+   * another process may have created.
    *
-   * @param restoreMore What else this process knows. If it fails, {@linkcode hasLostData} stays true.
+   * @param restoreMore Restores additional data. If it fails, {@linkcode hasLostData} stays true.
    */
   async restore(
     run: RunDescription,
     shares: ReadonlyMap<RobotId, Uint8Array>,
     restoreMore: () => Promise<void> = async () => {},
   ): Promise<string | undefined> {
-    const offsetMs = await askRedisOffsetMs(this.redis);
+    const offsetMs = await fetchRedisOffsetMs(this.redis);
     const pipeline = this.redis.pipeline();
-    pipeline.hsetnx(this.keys.run, "config", JSON.stringify(run.config));
+    pipeline.hsetnx(this.keys.run, "config", encodeRunConfig(run.config));
     pipeline.hsetnx(this.keys.run, "startedAtMs", run.startedAtMs - offsetMs);
     for (const [robot, share] of shares) {
       pipeline.hsetnx(this.keys.shares, robot, Buffer.from(share));
@@ -164,8 +173,8 @@ export class RunStore {
   }
 
   /**
-   * Ends the run, unless it has ended already: in one step, so that a run that is just being won
-   * stays won and one that was stopped stays stopped. Returns the state that holds.
+   * Atomically ends the run unless it has already ended, so the first outcome is final. Returns the
+   * resulting state.
    */
   async end(
     state: "won" | "stopped" | "failed",
@@ -181,7 +190,7 @@ export class RunStore {
     return this.redis.hgetall(this.keys.run);
   }
 
-  async deal(shares: ReadonlyMap<RobotId, Uint8Array>): Promise<void> {
+  async storeShares(shares: ReadonlyMap<RobotId, Uint8Array>): Promise<void> {
     const pipeline = this.redis.pipeline();
     for (const [robot, share] of shares) {
       pipeline.hset(this.keys.shares, robot, Buffer.from(share));
@@ -189,45 +198,44 @@ export class RunStore {
     await execAll(pipeline);
   }
 
-  /** A robot's initial share; `undefined` for one that joined without. */
+  /** Returns a robot's initial share, or `undefined` if it joined without one. */
   async share(robot: RobotId): Promise<Uint8Array | undefined> {
     return (await this.redis.hgetBuffer(this.keys.shares, robot)) ?? undefined;
   }
 
-  /** Every robot that has a share or has ever run. */
-  async places(): Promise<RobotId[]> {
-    const [dealt, seen] = await Promise.all([
+  /** Lists every robot that has a share or a roster entry. */
+  async slots(): Promise<RobotId[]> {
+    const [assigned, seen] = await Promise.all([
       this.redis.hkeys(this.keys.shares),
       this.redis.hkeys(this.keys.roster),
     ]);
-    return [...new Set([...dealt, ...seen])].filter(isRobotId);
+    return [...new Set([...assigned, ...seen])].filter(isRobotId);
   }
 
   async roster(): Promise<Map<RobotId, RosterEntry>> {
     const entries = Object.entries(await this.redis.hgetall(this.keys.roster));
-    return new Map(
-      entries.map(([robot, json]) => [robot as RobotId, JSON.parse(json) as RosterEntry]),
-    );
+    return new Map(entries.map(([robot, json]) => [robot as RobotId, decodeRosterEntry(json)]));
   }
 
   async rosterEntry(robot: RobotId): Promise<RosterEntry | undefined> {
     const json = await this.redis.hget(this.keys.roster, robot);
-    return json === null ? undefined : (JSON.parse(json) as RosterEntry);
+    return json === null ? undefined : decodeRosterEntry(json);
   }
 
   async setRoster(robot: RobotId, entry: RosterEntry): Promise<void> {
-    await this.redis.hset(this.keys.roster, robot, JSON.stringify(entry));
+    await this.redis.hset(this.keys.roster, robot, encodeRosterEntry(entry));
   }
 
-  /** Adds a robot that has no share; `false` when the name is taken. */
+  /** Adds a roster entry. Returns `false` if the name is taken. */
   async addRobot(robot: RobotId, entry: RosterEntry): Promise<boolean> {
-    return (await this.redis.hsetnx(this.keys.roster, robot, JSON.stringify(entry))) === 1;
+    return (await this.redis.hsetnx(this.keys.roster, robot, encodeRosterEntry(entry))) === 1;
   }
 
   /**
-   * A generation number that was never used.
+   * Allocates an unused generation number.
    *
-   * @param above The highest known one: after a data loss Redis counts from 1.
+   * @param above The highest generation known to the caller. Needed because the counter resets
+   *   after data loss.
    */
   async nextGeneration(robot: RobotId, above: number): Promise<number> {
     const generation = await this.redis.hincrby(this.keys.generations, robot, 1);
@@ -235,24 +243,26 @@ export class RunStore {
     return this.redis.hincrby(this.keys.generations, robot, above + 1 - generation);
   }
 
-  /** The highest generation number given to a robot; 0 when Redis has lost it. */
+  /** Returns the robot's latest generation number, or 0 if Redis has lost it. */
   async lastGeneration(robot: RobotId): Promise<number> {
     return Number(await this.redis.hget(this.keys.generations, robot));
   }
 
-  /** The fault plan in force; the plan is `undefined` when it is none that can be used. */
+  /** Reads the active fault plan. `plan` is `undefined` if the stored plan is invalid. */
   async faults(): Promise<{ version: string | undefined; plan: FaultPlan | undefined }> {
     const [version, plan] = await this.redis.hmget(this.keys.faults, "version", "plan");
     return {
       version: version ?? undefined,
-      plan: plan ? planOf(plan) : NO_FAULTS,
+      plan: plan ? parseStoredPlan(plan) : NO_FAULTS,
     };
   }
 
-  /** Puts a plan in force; every robot has it within a second, and whoever watches is told. */
+  /**
+   * Activates a fault plan and emits a `planned` event. Robots pick up the plan within a second.
+   */
   async setFaults(plan: FaultPlan): Promise<void> {
     await this.redis.hset(this.keys.faults, {
-      // Unique, also after a data loss.
+      // Unlike a counter, a UUID stays unique after data loss.
       version: randomUUID(),
       ...planFields(plan),
     });
@@ -260,10 +270,10 @@ export class RunStore {
     await appendEvents(this.redis, this.keys, [{ kind: "planned", robot: "", reason, atMs }]);
   }
 
-  /** Restores the plan that Redis has lost; never replaces one. */
+  /** Restores the fault plan after data loss. Never overwrites an existing plan. */
   async restoreFaults(version: string | undefined, plan: FaultPlan): Promise<void> {
     if (version === undefined) return;
-    // In one transaction, or the version of one plan could end up with the rules of another.
+    // Use one transaction, or the version of one plan could be stored with the rules of another.
     const steps = this.redis.multi();
     for (const [field, value] of Object.entries({ version, ...planFields(plan) })) {
       steps.hsetnx(this.keys.faults, field, value);
@@ -271,8 +281,8 @@ export class RunStore {
     await execAll(steps);
   }
 
-  async pulse(): Promise<RunPulse> {
-    const [run, faultsVersion, dealt, seen] = await execAll(
+  async poll(): Promise<PolledRunState> {
+    const [run, faultsVersion, assigned, seen] = await execAll(
       this.redis
         .pipeline()
         .hmget(this.keys.run, "state", "epoch", "id")
@@ -281,7 +291,7 @@ export class RunStore {
         .hkeys(this.keys.roster),
     );
     const [state, epoch, id] = run as (string | null)[];
-    const robots = new Set([...(dealt as string[]), ...(seen as string[])]);
+    const robots = new Set([...(assigned as string[]), ...(seen as string[])]);
     return {
       state: this.#stateOf(state ?? null, id ?? null),
       epoch: epoch ?? undefined,
@@ -301,8 +311,11 @@ function planFields(plan: FaultPlan): { plan: string; inWords: string } {
   return { plan: JSON.stringify(plan), inWords: plan.rules.map(describeRule).join("; ") };
 }
 
-/** The hash may have been edited by hand. Commands check a plan in full before they store it. */
-function planOf(json: string): FaultPlan | undefined {
+/**
+ * Parses a stored plan with basic checks, in case it was edited by hand. The CLI validates plans
+ * fully before storing them.
+ */
+function parseStoredPlan(json: string): FaultPlan | undefined {
   try {
     const plan = JSON.parse(json) as FaultPlan;
     if (plan.rules.some(({ kind }) => familyOf(kind) === undefined)) return undefined;

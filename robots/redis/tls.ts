@@ -1,5 +1,5 @@
 /**
- * The files that a `rediss://` connection may need, named by the environment.
+ * Loads TLS files for `rediss://` connections from paths in environment variables.
  *
  * @module
  */
@@ -8,7 +8,7 @@ import type { ConnectionOptions } from "node:tls";
 
 import { UserError } from "../platform/user_error.ts";
 
-/** The variables that name PEM files: the authority to trust, and the client's certificate and key. */
+/** Variables that hold the paths of the CA certificate, client certificate and client key (PEM). */
 const VARIABLES = {
   ca: "HEARSAY_REDIS_CA",
   cert: "HEARSAY_REDIS_CERT",
@@ -16,9 +16,10 @@ const VARIABLES = {
 } as const;
 
 /**
- * Reads the files that `env` names. Without any the system's authorities are trusted.
+ * Reads the TLS files configured in `env`. Without a CA file, the default authorities are trusted.
  *
- * @throws UserError (exit 2) when a file cannot be read or only one of certificate and key is named.
+ * @throws UserError (exit 2) if a file is unreadable, or only one of the certificate and key is
+ *   set.
  */
 export function tlsOptions(env: NodeJS.ProcessEnv): ConnectionOptions {
   const options: Pick<ConnectionOptions, "ca" | "cert" | "key"> = {};
@@ -29,11 +30,11 @@ export function tlsOptions(env: NodeJS.ProcessEnv): ConnectionOptions {
       options[option as keyof typeof VARIABLES] = readFileSync(path);
     } catch (error) {
       const { code = "unknown error" } = error as NodeJS.ErrnoException;
-      throw new UserError(`cannot read the file that ${variable} names: ${path}: ${code}`, 2);
+      throw new UserError(`cannot read the ${variable} file ${path}: ${code}`, 2);
     }
   }
   if ((options.cert === undefined) !== (options.key === undefined)) {
-    throw new UserError(`cannot use one without the other: ${VARIABLES.cert}, ${VARIABLES.key}`, 2);
+    throw new UserError(`${VARIABLES.cert} and ${VARIABLES.key} must be set together`, 2);
   }
   return options;
 }

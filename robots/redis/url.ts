@@ -1,6 +1,6 @@
 /**
- * Parses URLs of a Redis in the forms that providers use. A password never leaves this module
- * except inside {@linkcode RedisAddress}.
+ * Parses the Redis URL formats used by hosting providers. Passwords are only exposed through
+ * {@linkcode RedisAddress}, never in messages.
  *
  * @module
  */
@@ -10,7 +10,7 @@ import { UserError } from "../platform/user_error.ts";
 export interface RedisAddress {
   readonly host: string;
   readonly port: number;
-  /** The number of the database: 0 unless the URL has a path. */
+  /** Database number, 0 by default. */
   readonly db: number;
   readonly tls: boolean;
   readonly username?: string;
@@ -20,7 +20,7 @@ export interface RedisAddress {
 const REDIS_PORT = 6379;
 const FORM = "redis://[user:password@]host[:port][/database], or rediss:// for TLS";
 
-/** Schemes that are in use, and whether they mean TLS. */
+/** Maps each supported scheme to whether it implies TLS. */
 const SCHEMES: Readonly<Record<string, boolean>> = {
   redis: false,
   valkey: false,
@@ -31,39 +31,39 @@ const SCHEMES: Readonly<Record<string, boolean>> = {
 };
 
 /**
- * The user ends at the last `@`, because `@`, `/`, `?` and `#` in a password may not be encoded.
+ * Credentials extend to the last `@`, because a password may contain an unencoded `@`, `/`, `?` or
+ * `#`.
  */
 const URL_PARTS =
-  /^(?<scheme>[a-z+]+):\/\/(?:(?<user>[^:]*?)(?::(?<password>.*))?@)?(?<place>(?<host>\[[\da-f:.]+\]|[^\s@:/?#[\]]+)(?::(?<port>\d{0,5}))?)(?:\/+(?<db>\d{0,4})\/*)?(?:\?(?<query>[^@]*))?$/is;
+  /^(?<scheme>[a-z+]+):\/\/(?:(?<user>[^:]*?)(?::(?<password>.*))?@)?(?<hostPort>(?<host>\[[\da-f:.]+\]|[^\s@:/?#[\]]+)(?::(?<port>\d{0,5}))?)(?:\/+(?<db>\d{0,4})\/*)?(?:\?(?<query>[^@]*))?$/is;
 
 /**
- * Parses `url`. Its query only counts for the address, the database and TLS; other parameters are
- * meant for other clients.
+ * Parses a Redis URL. Query parameters other than credentials, database and TLS are ignored.
  *
- * @throws UserError (exit 2) when it is not the URL of a Redis; the message does not repeat it.
+ * @throws UserError (exit 2) if the URL is invalid. The message does not include the URL.
  */
 export function parseRedisUrl(url: string): RedisAddress {
   const parts = partsOf(url);
   if (parts === undefined) {
-    throw new UserError(`cannot use this Redis URL: it must be like ${FORM}`, 2);
+    throw new UserError(`invalid Redis URL: expected ${FORM}`, 2);
   }
   return parts.address;
 }
 
 /**
- * `url` without user, password and query, fit to be shown. What is not the URL of a Redis becomes
- * a fixed text.
+ * Removes credentials and the query from `url` for display. Returns a placeholder for an invalid
+ * URL.
  */
 export function redactRedisUrl(url: string): string {
   const parts = partsOf(url);
   if (parts === undefined) return "redis://(unreadable)";
   const { tls, db } = parts.address;
-  return `${tls ? "rediss" : "redis"}://${parts.place}${db === 0 ? "" : `/${db}`}`;
+  return `${tls ? "rediss" : "redis"}://${parts.hostPort}${db === 0 ? "" : `/${db}`}`;
 }
 
-/** The address, and host and port as written. */
-function partsOf(url: string): { address: RedisAddress; place: string } | undefined {
-  // Removes blanks and quotes that were copied with it.
+/** Returns the parsed address and the original `host:port` text. */
+function partsOf(url: string): { address: RedisAddress; hostPort: string } | undefined {
+  // Strip whitespace and quotes left over from copying and pasting.
   const parts = URL_PARTS.exec(url.replaceAll(/^[\s"'`]+|[\s"'`]+$/g, ""))?.groups;
   const tls = SCHEMES[parts?.["scheme"]?.toLowerCase() ?? ""];
   const port = Number(parts?.["port"] || REDIS_PORT);
@@ -77,17 +77,17 @@ function partsOf(url: string): { address: RedisAddress; place: string } | undefi
     host: parts["host"]!.replaceAll(/[[\]]/g, ""),
     port,
     db: Number(db),
-    tls: tls || asksForTls(query),
+    tls: tls || requestsTls(query),
     ...(username && { username }),
     ...(password && { password }),
   };
-  return { address, place: parts["place"]! };
+  return { address, hostPort: parts["hostPort"]! };
 }
 
-/** `?tls=true`, `?ssl=1`, `?sslmode=require`. */
-function asksForTls(query: URLSearchParams): boolean {
-  const [wish = ""] = ["tls", "ssl", "sslmode"].flatMap((name) => query.get(name) ?? []);
-  return !["", "false", "0", "no", "disable"].includes(wish.toLowerCase());
+/** Detects `?tls=true`, `?ssl=1`, `?sslmode=require` and similar parameters. */
+function requestsTls(query: URLSearchParams): boolean {
+  const [value = ""] = ["tls", "ssl", "sslmode"].flatMap((name) => query.get(name) ?? []);
+  return !["", "false", "0", "no", "disable"].includes(value.toLowerCase());
 }
 
 /** A `%` that is not part of an escape is taken literally. */

@@ -1,29 +1,26 @@
 /**
- * CRC-32 of the start of a byte array. Most messages have fewer than a hundred bytes; for those a
- * call of Node's routine, which needs a view of its own, takes three times as long as the sum.
+ * CRC-32 of a byte array prefix. Most messages are under 100 bytes, where creating a view and
+ * calling Node's native routine takes three times as long as computing the CRC in JavaScript.
  *
  * @module
  */
 import { crc32 } from "node:zlib";
 
-/** Beyond this Node's routine is quicker, way included. */
+/** Above this size, Node's native routine is faster despite the call overhead. */
 const SHORT_BYTES_MAX = 192;
 
 /** The polynomial of zlib, gzip and Ethernet, lowest bit first. */
 const POLYNOMIAL = 0xedb8_8320;
 
-/**
- * Four tables of 256: what a byte becomes once 1, 2, 3 or 4 bytes have followed it, so that four
- * bytes are taken at a time ("slicing").
- */
+/** Four 256-entry lookup tables for processing four bytes at a time (slicing-by-4). */
 const TABLES = makeTables();
 
-/** CRC-32 of the first `end` bytes: a whole number from 0 to 2^32 - 1. */
+/** Returns the CRC-32 of the first `end` bytes as an unsigned 32-bit integer. */
 export function checksumOf(bytes: Uint8Array, end: number): number {
   return end <= SHORT_BYTES_MAX ? plainChecksum(bytes, end) : crc32(bytes.subarray(0, end));
 }
 
-/** As {@linkcode checksumOf}, without Node: what long arrays take in a browser. */
+/** Pure JavaScript version of {@linkcode checksumOf}. Browsers use it for all sizes. */
 export function plainChecksum(bytes: Uint8Array, end: number): number {
   let sum = -1;
   let i = 0;

@@ -1,6 +1,6 @@
 /**
- * The only loop that does I/O for a robot: input -> receive or tick -> perform the effects. It owns
- * clock, randomness and transport, and decides nothing.
+ * A robot's I/O loop: feeds it messages and ticks and performs the resulting effects. The driver
+ * owns the clock, randomness and transport, and contains no protocol logic.
  *
  * @module
  */
@@ -13,52 +13,63 @@ import { messageId, type RobotId } from "../engine/ids.ts";
 import { decodeMessage, encodeMessage, kindOf } from "./envelope.ts";
 import type { EventBuffer } from "./events.ts";
 
+/** Options for {@linkcode Driver}. */
 export interface DriverOptions<Summary, Update> {
+  /** The gossip state machine to run. */
   readonly robot: Robot<Summary, Update>;
+  /** Encodes and decodes the replica's summaries and updates. */
   readonly codec: ReplicaCodec<Summary, Update>;
+  /** The transport, which the driver starts and closes. */
   readonly transport: Transport;
-  /** Milliseconds; never decreases. */
+  /** Returns monotonic time in milliseconds. */
   readonly now: () => number;
+  /** Source of uniform random numbers in [0, 1). */
   readonly random: Random;
+  /** Buffer that collects events for observers. */
   readonly events: EventBuffer;
-  /** Something arrived that is no message: keep it as evidence. */
+  /**
+   * Called with the bytes of a malformed or rejected message, so they can be kept for inspection.
+   */
   readonly quarantine: (evidence: Uint8Array, reason: string, source: MessageSource) => void;
-  /** The robot is done: it may claim to be the winner. */
+  /** Called when the robot has finished and may claim the winner key. */
   readonly done: () => void;
-  /** A broken invariant: the driver has stopped for good. */
+  /** Called when a message violates an invariant. The driver has stopped permanently. */
   readonly panic: (
     violation: InvariantViolation,
     evidence: Uint8Array,
     source: MessageSource,
   ) => void;
-  /** The transport failed for good. */
+  /** Called when the transport fails permanently. */
   readonly failed: (error: unknown) => void;
 }
 
+/** Connects a robot to a transport. The caller schedules {@linkcode Driver.tick}. */
 export class Driver<Summary, Update> {
   readonly #options: DriverOptions<Summary, Update>;
   readonly #effects: Effects<Summary, Update>;
   #stopped = false;
 
+  /** Creates a driver. Call {@linkcode start} to begin receiving. */
   constructor(options: DriverOptions<Summary, Update>) {
     this.#options = options;
     this.#effects = {
       draft: emptyDraft(),
       send: (to, message) => this.#send(to, message),
-      event: (event) => this.#note(event),
+      event: (event) => this.#recordEvent(event),
       done: () => options.done(),
     };
   }
 
+  /** Starts the transport and begins receiving. Rejects if the transport cannot start. */
   async start(): Promise<void> {
     await this.#options.transport.start({
       message: (bytes, source) => this.#receive(bytes, source),
       malformed: (evidence, reason, source) => this.#options.quarantine(evidence, reason, source),
-      lost: (to, count, reason) => this.#lost(to, count, reason),
+      lost: (to, count, reason) => this.#recordLoss(to, count, reason),
     });
   }
 
-  /** Must be called once each gossip period. */
+  /** Runs one gossip round. Call once per gossip period. */
   tick(): void {
     if (this.#stopped) return;
     const { robot, now, random, events } = this.#options;
@@ -67,7 +78,10 @@ export class Driver<Summary, Update> {
     robot.tick(nowMs, random, this.#effects);
   }
 
-  /** Stops receiving and ticking; what was sent may still leave. */
+  /**
+   * Stops receiving and ticking and closes the transport. Messages already sent may still be
+   * delivered.
+   */
   async stop(): Promise<void> {
     this.#stopped = true;
     await this.#options.transport.close();
@@ -89,8 +103,8 @@ export class Driver<Summary, Update> {
       payload: message.update !== undefined,
     });
     try {
-      const refusal = robot.receive(message, nowMs, this.#effects);
-      if (refusal !== undefined) quarantine(bytes, refusal, source);
+      const rejection = robot.receive(message, nowMs, this.#effects);
+      if (rejection !== undefined) quarantine(bytes, rejection, source);
     } catch (error) {
       if (!(error instanceof InvariantViolation)) throw error;
       this.#stopped = true;
@@ -109,7 +123,7 @@ export class Driver<Summary, Update> {
     });
   }
 
-  #note(event: RobotEvent): void {
+  #recordEvent(event: RobotEvent): void {
     const { robot, events, now } = this.#options;
     const { known, total = 0 } = robot.replica.progress();
     const fields = { known, total, lamport: robot.lamport };
@@ -120,7 +134,7 @@ export class Driver<Summary, Update> {
     }
   }
 
-  #lost(to: RobotId, count: number, reason: LossReason): void {
+  #recordLoss(to: RobotId, count: number, reason: LossReason): void {
     const { events, now } = this.#options;
     const kind = reason === "inbox-full" ? "rejected" : "lost";
     events.add(kind, now(), { count, peer: to, reason });

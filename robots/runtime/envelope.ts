@@ -1,6 +1,5 @@
 /**
- * Messages on the wire (proto/envelope.proto): encoded, checksummed and, when they come back,
- * distrusted.
+ * Encodes, checksums and validates gossip messages (proto/envelope.proto).
  *
  * @module
  */
@@ -17,7 +16,10 @@ const { Envelope } = hearsay.v1;
 const CHECKSUM_TAG = (15 << 3) | 5;
 const CHECKSUM_BYTES = 5;
 
-/** Encodes a message; the checksum is its last field and covers everything before it. */
+/**
+ * Encodes a message, using `codec` for its summary and update. The last field is a CRC-32 of all
+ * preceding bytes.
+ */
 export function encodeMessage<Summary, Update>(
   message: Message<Summary, Update>,
   codec: ReplicaCodec<Summary, Update>,
@@ -33,8 +35,8 @@ export function encodeMessage<Summary, Update>(
     summary: summary === undefined ? null : codec.encodeSummary(summary),
     update: update === undefined ? null : codec.encodeUpdate(update),
   });
-  // Room for the checksum is made first, so that the bytes are laid out once; and they stay where the
-  // writer has put them, which is its own to give away.
+  // Reserve space for the checksum and fill it in place. The writer's buffer is returned without a
+  // copy.
   const bytes = writer.uint32(CHECKSUM_TAG).fixed32(0).finish(true);
   const end = bytes.length - CHECKSUM_BYTES;
   const checksum = checksumOf(bytes, end);
@@ -45,30 +47,34 @@ export function encodeMessage<Summary, Update>(
   return bytes;
 }
 
-/** A message, or why the bytes are none. */
+/** A decoded message, or the reason decoding failed. */
 export type DecodeOutcome<Summary, Update> =
   | { readonly ok: true; readonly message: Message<Summary, Update> }
   | { readonly ok: false; readonly problem: string };
 
-/** Decodes bytes from the network. Never throws. */
+/**
+ * Validates and decodes untrusted bytes, using `codec` for the summary and update. Never throws.
+ *
+ * @returns The message, or `{ ok: false, problem }` if it is oversized, corrupted or malformed.
+ */
 export function decodeMessage<Summary, Update>(
   bytes: Uint8Array,
   codec: ReplicaCodec<Summary, Update>,
 ): DecodeOutcome<Summary, Update> {
-  if (bytes.length > MESSAGE_BYTES_MAX) return bad(`more than ${MESSAGE_BYTES_MAX} bytes`);
-  if (!checksumHolds(bytes)) return bad("the checksum does not match");
+  if (bytes.length > MESSAGE_BYTES_MAX) return failure(`more than ${MESSAGE_BYTES_MAX} bytes`);
+  if (!isChecksumValid(bytes)) return failure("the checksum does not match");
   let envelope: InstanceType<typeof Envelope>;
   try {
     envelope = Envelope.decode(bytes);
   } catch {
-    return bad("not a protobuf envelope");
+    return failure("not a protobuf envelope");
   }
   const { from, generation, seq, lamport, wantsUpdate, offersUpdate } = envelope;
-  if (!isRobotId(from)) return bad("no valid sender");
+  if (!isRobotId(from)) return failure("no valid sender");
   const summary = envelope.summary ? codec.decodeSummary(envelope.summary) : undefined;
-  if (envelope.summary && summary === undefined) return bad("the summary does not decode");
+  if (envelope.summary && summary === undefined) return failure("the summary does not decode");
   const update = envelope.update ? codec.decodeUpdate(envelope.update) : undefined;
-  if (envelope.update && update === undefined) return bad("the update does not decode");
+  if (envelope.update && update === undefined) return failure("the update does not decode");
   const message: Message<Summary, Update> = {
     from,
     generation,
@@ -88,14 +94,14 @@ export function kindOf(message: Message<unknown, unknown>): string {
   return message.summary === undefined ? "update" : "summary+update";
 }
 
-function checksumHolds(bytes: Uint8Array): boolean {
+function isChecksumValid(bytes: Uint8Array): boolean {
   const end = bytes.length - CHECKSUM_BYTES;
   if (end < 0 || bytes[end] !== CHECKSUM_TAG) return false;
-  const given =
+  const stored =
     bytes[end + 1]! | (bytes[end + 2]! << 8) | (bytes[end + 3]! << 16) | (bytes[end + 4]! << 24);
-  return given >>> 0 === checksumOf(bytes, end);
+  return stored >>> 0 === checksumOf(bytes, end);
 }
 
-function bad(problem: string): { ok: false; problem: string } {
+function failure(problem: string): { ok: false; problem: string } {
   return { ok: false, problem };
 }

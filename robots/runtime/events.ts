@@ -1,6 +1,6 @@
 /**
- * What robots and hosts report, and its form on the wire (proto/events.proto). Observers consume
- * events and never decide.
+ * Events reported by robots and hosts, and their wire format (proto/events.proto). Events are for
+ * observation only and never affect the protocol.
  *
  * @module
  */
@@ -14,21 +14,21 @@ export const EVENT_KINDS = [
   "sent",
   /** Messages that arrived and decoded. */
   "received",
-  /** Messages that the fault layer dropped or the medium could not take. */
+  /** Messages dropped by the fault layer or the transport. */
   "lost",
   /** Extra copies that the fault layer made. */
   "duplicated",
-  /** Messages that the fault layer held back. */
+  /** Messages delayed by the fault layer. */
   "delayed",
-  /** Messages that the fault layer held back so that others overtake them. */
+  /** Messages reordered by the fault layer. */
   "reordered",
   /** Messages in which the fault layer flipped bits. */
   "corrupted",
-  /** Messages whose end the fault layer cut off. */
+  /** Messages truncated by the fault layer. */
   "truncated",
-  /** Messages refused by a full inbox. */
+  /** Messages rejected because the inbox was full. */
   "rejected",
-  /** Words learned. */
+  /** New words merged into a robot's state. */
   "merged",
   /** A robot knows every word. */
   "converged",
@@ -36,31 +36,31 @@ export const EVENT_KINDS = [
   "quiescent",
   /** A robot has claimed the winner key. */
   "winner",
-  /** What keeps a done robot from claiming the winner key, or the winner from its file. */
+  /** A finished robot could not claim the winner key, or the winner could not write the file. */
   "hindered",
   /** The winner has written the file. */
   "written",
-  /** A message contradicted what is known. */
+  /** A message conflicted with the robot's state. */
   "invariant-violated",
-  /** A message was put into quarantine. */
+  /** A message was quarantined. */
   "quarantined",
-  /** An incarnation of a robot began. */
+  /** A robot process started. */
   "started",
-  /** A robot's process has ended, and nobody had asked it to. */
+  /** A robot process exited unexpectedly. */
   "died",
   /** A supervisor restarted a robot. */
   "restarted",
-  /** A robot ended because it was asked to. */
+  /** A robot shut down on request. */
   "stopped",
   /** Gossip ticks performed. */
   "ticked",
-  /** Times that a fault rule hit a robot's process, its clock or its way to the store. */
+  /** Faults injected into a robot's process, clock or store connection. */
   "faulted",
-  /** Another fault plan is in force: `reason` has it as JSON. It is about no robot. */
+  /** The fault plan changed. `reason` holds the new plan as JSON. Not tied to a robot. */
   "planned",
-  /** Keys that a member of a mesh has set or deleted. */
+  /** Keys set or deleted by a mesh member. */
   "wrote",
-  /** A member takes another one for new, gone, dead or back. */
+  /** Membership changes, as observed by a mesh member. */
   "joined",
   "left",
   "failed",
@@ -69,20 +69,22 @@ export const EVENT_KINDS = [
 
 export type EventKind = (typeof EVENT_KINDS)[number];
 
-/**
- * One report. Absent numbers are 0, absent texts empty. `atMs` is on the scale of the local clock.
- */
+/** An event. Missing numbers mean 0 and missing strings mean "". `atMs` uses the local clock. */
 export type HearsayEvent = Omit<hearsay.v1.Event.$Properties, "kind" | "robot" | "$unknowns"> & {
   kind: EventKind;
   robot: string;
 };
 
-/** Ids and peers kept in one report: enough to follow a message, few enough to read. */
+/**
+ * Maximum message IDs, peers and keys sampled per event: enough to trace a message while staying
+ * readable.
+ */
 const SAMPLES_MAX = 16;
 
 /**
- * Encodes an event that is sent at `nowMs`, on the scale of its `atMs`. Only the difference goes on the
- * wire, because clocks of two machines need not agree.
+ * Encodes an event with its time relative to `nowMs`, because clocks differ between machines.
+ *
+ * @param nowMs Send time, on the same clock as `event.atMs`.
  */
 export function encodeEvent(event: HearsayEvent, nowMs: number): Uint8Array {
   return Event.encode({ ...event, atMs: (event.atMs ?? nowMs) - nowMs }).finish();
@@ -98,15 +100,15 @@ const EMPTY_VIOLATION = {
 };
 
 /**
- * Decodes an event; `undefined` for anything else.
+ * Decodes an event, or returns `undefined` if the bytes are invalid.
  *
- * @param sentAtMs When it was sent, on the scale that its `atMs` is to have.
+ * @param sentAtMs Send time, on the clock that the resulting `atMs` should use.
  */
 export function decodeEvent(bytes: Uint8Array, sentAtMs: number): HearsayEvent | undefined {
   try {
     const event = Event.decode(bytes);
     if (!isEventKind(event.kind)) return undefined;
-    // Fields that are 0 or empty are not on the wire; a violation is completed for display.
+    // Protobuf omits zero and empty fields, so restore them for display.
     if (event.violation) event.violation = { ...EMPTY_VIOLATION, ...event.violation };
     event.atMs = sentAtMs + (event.atMs ?? 0);
     return event as HearsayEvent;
@@ -119,40 +121,47 @@ export function isEventKind(text: string): text is EventKind {
   return (EVENT_KINDS as readonly string[]).includes(text);
 }
 
+/** Details passed to {@linkcode EventBuffer.add}. */
 export interface Occurrence {
-  /** @default 1 */
+  /** Number of occurrences. @default 1 */
   readonly count?: number;
+  /** ID of the message involved. */
   readonly messageId?: string | undefined;
+  /** The remote robot involved. */
   readonly peer?: RobotId;
+  /** The mesh key involved. */
   readonly key?: string;
-  /** It carried an update. */
+  /** Whether the message carried an update. @default false */
   readonly payload?: boolean;
-  /** Why; reports with different reasons are kept apart. */
+  /** The cause. Occurrences with different reasons are not aggregated. */
   readonly reason?: string;
-  /** Rare and important: a report of its own. */
+  /** Whether to emit a separate event instead of aggregating. @default false */
   readonly alone?: boolean;
+  /** Additional fields to set on the event. */
   readonly fields?: Partial<HearsayEvent>;
 }
 
-/** Gathers what one robot reports, so that frequent things cost one entry for many. */
+/** Buffers one robot's events, aggregating occurrences with the same kind and reason. */
 export class EventBuffer {
   readonly #robot: RobotId;
   readonly #generation: number;
   readonly #host: string;
-  readonly #counted = new Map<string, HearsayEvent>();
+  readonly #aggregated = new Map<string, HearsayEvent>();
   #events: HearsayEvent[] = [];
   #seq = 0;
 
+  /** Creates a buffer whose events are tagged with `robot`, `generation` and `host`. */
   constructor(robot: RobotId, generation: number, host: string) {
     this.#robot = robot;
     this.#generation = generation;
     this.#host = host;
   }
 
+  /** Records an occurrence of `kind` at `atMs`, in milliseconds on the local clock. */
   add(kind: EventKind, atMs: number, occurrence: Occurrence = {}): void {
     const { count = 1, messageId, peer, key: written, payload, reason, alone, fields } = occurrence;
     const key = reason === undefined ? kind : `${kind}: ${reason}`;
-    let event = alone ? undefined : this.#counted.get(key);
+    let event = alone ? undefined : this.#aggregated.get(key);
     if (event === undefined) {
       this.#seq += 1;
       event = {
@@ -165,7 +174,7 @@ export class EventBuffer {
       };
       if (reason !== undefined) event.reason = reason;
       this.#events.push(event);
-      if (!alone) this.#counted.set(key, event);
+      if (!alone) this.#aggregated.set(key, event);
     }
     for (const passage of event.passages ?? []) {
       passage.agoMs = (passage.agoMs ?? 0) + atMs - (event.atMs ?? atMs);
@@ -175,15 +184,15 @@ export class EventBuffer {
     if (payload) event.payloads = (event.payloads ?? 0) + count;
     if (peer !== undefined) addSample((event.peers ??= []), peer);
     if (messageId !== undefined && addSample((event.messageIds ??= []), messageId)) {
-      const place = peer === undefined ? 0 : event.peers!.indexOf(peer) + 1;
-      (event.passages ??= []).push({ agoMs: 0, peer: place, hasUpdate: payload === true });
+      const peerNumber = peer === undefined ? 0 : event.peers!.indexOf(peer) + 1;
+      (event.passages ??= []).push({ agoMs: 0, peer: peerNumber, hasUpdate: payload === true });
     }
     if (written !== undefined) addSample((event.keys ??= []), written);
     if (fields !== undefined) Object.assign(event, fields);
   }
 
-  /** Puts events that could not be sent back before newer ones. */
-  putBack(events: HearsayEvent[]): void {
+  /** Requeues events that could not be sent, ahead of newer events. */
+  requeue(events: HearsayEvent[]): void {
     this.#events = [...events, ...this.#events];
   }
 
@@ -191,12 +200,12 @@ export class EventBuffer {
   drain(): HearsayEvent[] {
     const events = this.#events;
     this.#events = [];
-    this.#counted.clear();
+    this.#aggregated.clear();
     return events;
   }
 }
 
-/** Whether there was room for it, and it is new. */
+/** Adds a sample unless it is a duplicate or the list is full. Returns whether it was added. */
 function addSample(samples: string[], sample: string): boolean {
   if (samples.length >= SAMPLES_MAX || samples.includes(sample)) return false;
   samples.push(sample);

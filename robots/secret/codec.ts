@@ -1,5 +1,5 @@
 /**
- * Summaries and updates of the secret on the wire (proto/secret.proto).
+ * Wire encoding of the secret's summaries and updates (proto/secret.proto).
  *
  * @module
  */
@@ -10,30 +10,36 @@ import type { SecretSummary, SecretUpdate, Word } from "./secret_replica.ts";
 
 const { Summary, Update } = hearsay.v1;
 
-/** The codec for a secret of `wordCount` words. Bytes about another secret do not decode. */
+/**
+ * Creates the codec for a secret of `wordCount` words. Decoding rejects data that does not fit that
+ * size.
+ */
 export function secretCodec(wordCount: number): ReplicaCodec<SecretSummary, SecretUpdate> {
   return {
     encodeSummary: (summary) =>
       Summary.encode({ wordCount, known: summary.toBytes() }).finish(true),
     decodeSummary(bytes) {
-      const decoded = attempt(() => Summary.decode(bytes));
+      const decoded = tryDecode(() => Summary.decode(bytes));
       if (decoded?.wordCount !== wordCount) return undefined;
       return Bitset.fromBytes(wordCount, decoded.known);
     },
     encodeUpdate,
     decodeUpdate(bytes) {
-      const words = attempt(() => Update.decode(bytes))?.words as Word[] | undefined;
+      const words = tryDecode(() => Update.decode(bytes))?.words as Word[] | undefined;
       return words !== undefined && isCanonical(words, wordCount) ? words : undefined;
     },
   };
 }
 
-/** Encodes words; also the form in which a share is kept. */
+/** Encodes an update. Shares are stored in the same format. */
 export function encodeUpdate(update: SecretUpdate): Uint8Array {
   return Update.encode({ words: update as Word[] }).finish(true);
 }
 
-/** Indexes ascend strictly and stay below the count: one form for each update, no contradiction. */
+/**
+ * Checks that indexes are in range and strictly ascending, so that an update has a single encoding
+ * and no duplicate words.
+ */
 function isCanonical(words: readonly Word[], wordCount: number): boolean {
   let last = -1;
   for (const { index } of words) {
@@ -43,7 +49,7 @@ function isCanonical(words: readonly Word[], wordCount: number): boolean {
   return true;
 }
 
-function attempt<T>(decode: () => T): T | undefined {
+function tryDecode<T>(decode: () => T): T | undefined {
   try {
     return decode();
   } catch {

@@ -1,5 +1,5 @@
 /**
- * The replica of the main job: the words of a secret that one robot knows.
+ * One robot's replica of the secret: the words it knows so far.
  *
  * @module
  */
@@ -16,27 +16,35 @@ import { pickMissing } from "../reconcile/bitset_digest.ts";
 
 export type Word = IndexedValue;
 
-/** Words by ascending index. */
+/** Words sorted by ascending index. */
 export type SecretUpdate = readonly Word[];
 
 export type SecretSummary = Bitset;
 
-/** Bytes of words in one update: with the largest summary and the envelope it fits in a message. */
+/**
+ * Maximum size of the words in an update. Leaves room in a message for the envelope and the largest
+ * summary.
+ */
 export const UPDATE_BYTES_MAX = 88 * 1024;
 
-/** What framing adds to a word on the wire, at most: tags, lengths and the index. */
+/** Maximum framing overhead per word: tags, lengths and the index. */
 const WORD_OVERHEAD_BYTES_MAX = 14;
 
+/**
+ * One robot's partial copy of the secret: a write-once map from word index to bytes. Peers exchange
+ * summaries of the known indexes and send each other the missing words.
+ */
 export class SecretReplica implements Replica<SecretSummary, SecretUpdate> {
   #robot: RobotId;
   readonly #wordCount: number;
   readonly #words: WriteOnceMap;
-  /** Which of them are there: the map's own, one step nearer. */
+  /** Cached reference to `#words.known`, which saves an indirection. */
   readonly #known: Bitset;
 
   /**
-   * @param wordCount Words of the whole secret.
-   * @param common What replicas of the same secret in one process have in common; empty at first.
+   * @param wordCount Number of words in the secret.
+   * @param common Word storage shared by replicas of the same secret in one process; initially
+   *   empty.
    */
   constructor(robot: RobotId, wordCount: number, common: (Word | undefined)[] = []) {
     this.#robot = robot;
@@ -49,21 +57,21 @@ export class SecretReplica implements Replica<SecretSummary, SecretUpdate> {
     return this.#known.snapshot();
   }
 
-  missing(theirs: SecretSummary): SecretUpdate | undefined {
-    const indexes = pickMissing(this.#known, theirs, UPDATE_BYTES_MAX, (index) => {
+  missing(remote: SecretSummary): SecretUpdate | undefined {
+    const indexes = pickMissing(this.#known, remote, UPDATE_BYTES_MAX, (index) => {
       return this.#words.get(index)!.value.length + WORD_OVERHEAD_BYTES_MAX;
     });
     if (indexes.length === 0) return undefined;
     return indexes.map((index) => this.#words.get(index)!);
   }
 
-  lacks(theirs: SecretSummary): boolean {
-    return theirs.exceeds(this.#known);
+  lacks(remote: SecretSummary): boolean {
+    return remote.exceeds(this.#known);
   }
 
   merge(update: SecretUpdate, source: Origin): MergeOutcome {
-    // Look at everything before the first write, so that a violation changes nothing.
-    for (const word of update) this.#refuseConflict(word, source);
+    // Validate all words before writing any, so that a conflict leaves the state unchanged.
+    for (const word of update) this.#assertNoConflict(word, source);
     let items = 0;
     for (const word of update) if (this.#words.put(word) === "added") items += 1;
     return items > 0 ? { kind: "applied", items } : { kind: "known" };
@@ -78,22 +86,28 @@ export class SecretReplica implements Replica<SecretSummary, SecretUpdate> {
     return this.#known;
   }
 
+  /**
+   * Returns the word at a zero-based index, or `undefined` if it is not known yet. The caller must
+   * not modify the bytes.
+   */
   word(index: number): Uint8Array | undefined {
     return this.#words.get(index)?.value;
   }
 
-  /** Writes what it knows into `memory` from `at` on: {@linkcode WriteOnceMap.suspend}. */
+  /** Saves the replica's state to `memory` at offset `at`; see {@linkcode WriteOnceMap.suspend}. */
   suspend(memory: Int32Array, at: number): void {
     this.#words.suspend(memory, at);
   }
 
-  /** Becomes the replica of `robot` that was suspended there. */
+  /** Restores the state of `robot` from `memory` at offset `at`. */
   resume(robot: RobotId, memory: Int32Array, at: number): void {
     this.#robot = robot;
     this.#words.resume(memory, at);
   }
 
-  /** Everything known, in the order of the secret: the secret itself when complete. */
+  /**
+   * Concatenates the known words in order. Once the replica is complete, the result is the secret.
+   */
   read(): Uint8Array {
     let length = 0;
     for (const { value } of this.#words.entries()) length += value.length;
@@ -106,7 +120,7 @@ export class SecretReplica implements Replica<SecretSummary, SecretUpdate> {
     return bytes;
   }
 
-  #refuseConflict(word: Word, source: Origin): void {
+  #assertNoConflict(word: Word, source: Origin): void {
     const known = this.#words.get(word.index);
     if (known === undefined || this.#words.agrees(word)) return;
     throw new InvariantViolation({
@@ -114,7 +128,7 @@ export class SecretReplica implements Replica<SecretSummary, SecretUpdate> {
       robot: this.#robot,
       index: word.index,
       knownValue: known.value,
-      // Not slice(): of a Buffer that is a view.
+      // Copy explicitly: `Buffer.slice()` returns a view.
       givenValue: new Uint8Array(word.value),
       messageId: messageId(source),
     });

@@ -4,21 +4,21 @@
  * @module
  */
 
-/** Longest word: a longer run without a space is cut. Keeps every word well below one message. */
+/** Maximum word size, well below the message limit. Longer words are split. */
 export const WORD_BYTES_MAX = 4096;
 
-/** An update must have room for at least one chunk. */
+/** Maximum chunk size. An update must fit at least one chunk. */
 export const CHUNK_BYTES_MAX = 64 * 1024;
 
-/** Most words of a secret: its summary, one bit a word, must fit in a message beside an update. */
+/** Maximum number of words. A summary (one bit per word) and an update must fit in one message. */
 export const WORDS_MAX = 256 * 1024;
 
-/** Largest secret: each robot holds it in memory, and Redis holds every share. */
+/** Maximum secret size. Each robot holds the secret in memory, and Redis holds every share. */
 export const SECRET_BYTES_MAX = 64 * 1024 * 1024;
 
 const isSpace = (byte: number): boolean => byte === 0x20 || (byte >= 0x09 && byte <= 0x0d);
 
-/** Cuts at each transition from white space to text: a word keeps the white space that follows it. */
+/** Splits a secret into words, each including its trailing whitespace. */
 export function splitWords(secret: Uint8Array): Uint8Array[] {
   const words: Uint8Array[] = [];
   let start = 0;
@@ -31,7 +31,7 @@ export function splitWords(secret: Uint8Array): Uint8Array[] {
   return words;
 }
 
-/** Cuts into chunks of `chunkBytes`; the last one may be shorter. */
+/** Splits a secret into chunks of `chunkBytes`; the last chunk may be shorter. */
 export function splitChunks(secret: Uint8Array, chunkBytes: number): Uint8Array[] {
   const chunks: Uint8Array[] = [];
   for (let start = 0; start < secret.length; start += chunkBytes) {

@@ -1,9 +1,9 @@
 /**
- * How a done robot becomes the winner, as decisions alone: what to do next, given what was heard of
- * the winner channel. The real robot and the simulated one follow the same steps.
+ * State machine for claiming the winner key and publishing the result. It performs no I/O, so real
+ * and simulated robots share it.
  *
  * ```text
- * claim -> won, or resumed after a death -> write the file -> announce -> rest
+ * claim -> won, or resumed after a crash -> write the file -> announce -> rest
  *       -> lost ------------------------------------------------------^
  * ```
  *
@@ -11,39 +11,39 @@
  */
 import type { RobotId } from "../engine/ids.ts";
 
-/** What stands in the winner channel. */
+/** The value stored in the winner key. */
 export interface Claim {
   readonly claimant: RobotId;
-  /** The life in which it claimed. */
+  /** The claimant's generation at the time of the claim. */
   readonly generation: number;
-  /** SHA-256 of its result, hexadecimal. */
+  /** Hex-encoded SHA-256 of the claimant's result. */
   readonly digest: string;
 }
 
-/** How a claim went. */
+/** Result of a claim. */
 export type ClaimOutcome =
-  /** First to claim. */
+  /** This robot claimed the key first. */
   | "won"
-  /** It had claimed in an earlier life, and finishes now. */
+  /** An earlier generation of this robot holds the key, so this generation finishes publishing. */
   | "resumed"
-  /** Another was first. */
+  /** Another robot claimed the key first. */
   | "lost";
 
 /**
- * What a refused claim means: the reply to an earlier try may have got lost, so a refusal is read
- * back before it is believed.
+ * Interprets a failed SET NX. The robot may still be the winner if the reply to an earlier attempt
+ * was lost.
  *
- * @param held What stands in the channel; `undefined` when it has been forgotten meanwhile.
+ * @param stored Current value of the winner key; `undefined` if the key has since disappeared.
  */
-export function refusedClaim(held: Claim | undefined, claim: Claim): ClaimOutcome {
-  if (held?.claimant !== claim.claimant) return "lost";
-  return held.generation === claim.generation ? "won" : "resumed";
+export function resolveRejectedClaim(stored: Claim | undefined, claim: Claim): ClaimOutcome {
+  if (stored?.claimant !== claim.claimant) return "lost";
+  return stored.generation === claim.generation ? "won" : "resumed";
 }
 
-/** What a done robot does next. */
+/** The next action of a robot that is publishing its result. */
 export type PublishingStep = "claim" | "write" | "announce" | "rest";
 
-/** One life's way to victory. */
+/** Tracks publishing progress for one generation of a robot. */
 export class PublishingSteps {
   #step: PublishingStep = "claim";
   #holds = false;
@@ -53,19 +53,22 @@ export class PublishingSteps {
     return this.#step;
   }
 
-  /** Whether it holds the winner channel, as far as it knows. */
+  /** Whether the robot held the winner key at its latest claim. */
   get holds(): boolean {
     return this.#holds;
   }
 
-  /** How its claim went, the first one or one that it repeated. */
+  /** Records the result of an initial or repeated claim. */
   claimed(outcome: ClaimOutcome): void {
     this.#holds = outcome !== "lost";
     if (!this.#holds) this.#step = "rest";
     else this.#step = this.#written ? "announce" : "write";
   }
 
-  /** The file stands there. Whoever lost the channel while writing does not announce it. */
+  /**
+   * Records that the write finished. A robot that lost the key while writing skips the
+   * announcement.
+   */
   wrote(): void {
     this.#written = this.#holds;
     this.#step = this.#holds ? "announce" : "rest";

@@ -1,6 +1,5 @@
 /**
- * The fault layer around a transport, on a clock moved by hand. That it keeps the transport contract
- * is in test/conformance.
+ * Tests FaultyTransport with manual timers. The transport contract is covered in test/conformance.
  *
  * @module
  */
@@ -18,7 +17,7 @@ import {
   type MessageLabel,
   type SendOptions,
   type Transport,
-  TransportClosed,
+  TransportClosedError,
   type TransportHandlers,
 } from "../../../robots/transport/transport.ts";
 import { ManualTimers } from "../../support/timers.ts";
@@ -28,11 +27,11 @@ const B = robotId("b");
 const BYTES = Uint8Array.of(1, 2, 3, 4);
 const LABEL: MessageLabel = { id: "a-1-1", kind: "summary" };
 
-/** Notes what reaches the medium. */
-class Medium implements Transport {
+/** A stub transport that records calls. */
+class StubTransport implements Transport {
   readonly self = A;
   readonly sent: { to: RobotId; bytes: Uint8Array; label: MessageLabel | undefined }[] = [];
-  readonly forgotten: string[] = [];
+  readonly discarded: string[] = [];
   reply: Promise<void> = Promise.resolve();
   closed = false;
   handlers: TransportHandlers | undefined;
@@ -47,8 +46,8 @@ class Medium implements Transport {
     return this.reply;
   }
 
-  forget(source: string): Promise<void> {
-    this.forgotten.push(source);
+  discard(source: string): Promise<void> {
+    this.discarded.push(source);
     return this.reply;
   }
 
@@ -58,21 +57,21 @@ class Medium implements Transport {
   }
 }
 
-let medium: Medium;
+let inner: StubTransport;
 let timers: ManualTimers;
 let faults: Fault[];
 let losses: string[];
 
 beforeEach(() => {
-  medium = new Medium();
+  inner = new StubTransport();
   timers = new ManualTimers();
   faults = [];
   losses = [];
 });
 
-function layer(...rules: Rule[]): FaultyTransport {
+function createTransport(...rules: Rule[]): FaultyTransport {
   const transport = new FaultyTransport({
-    inner: medium,
+    inner,
     plan: { rules },
     seed: "7",
     timers,
@@ -87,46 +86,49 @@ function layer(...rules: Rule[]): FaultyTransport {
   return transport;
 }
 
-describe("an idle layer", () => {
-  test("passes the very promise and the very bytes of the medium", () => {
-    const transport = layer();
-    expect(transport.send(B, BYTES, { label: LABEL })).toBe(medium.reply);
-    expect(medium.sent[0]!.bytes).toBe(BYTES);
-    expect(medium.sent[0]!.label).toBe(LABEL);
+describe("pass-through", () => {
+  test("forwards the same bytes and returns the inner promise for an empty plan", () => {
+    const transport = createTransport();
+    expect(transport.send(B, BYTES, { label: LABEL })).toBe(inner.reply);
+    expect(inner.sent[0]!.bytes).toBe(BYTES);
+    expect(inner.sent[0]!.label).toBe(LABEL);
   });
 
-  test("passes them too when no rule fires, and when no rule looks at the link", () => {
-    const transport = layer({ kind: "loss", rate: 0 }, { kind: "loss", rate: 1, to: ["c"] });
-    expect(transport.send(B, BYTES)).toBe(medium.reply);
-    expect(medium.sent[0]!.bytes).toBe(BYTES);
+  test("forwards the same bytes and returns the inner promise when no rule fires", () => {
+    const transport = createTransport(
+      { kind: "loss", rate: 0 },
+      { kind: "loss", rate: 1, to: ["c"] },
+    );
+    expect(transport.send(B, BYTES)).toBe(inner.reply);
+    expect(inner.sent[0]!.bytes).toBe(BYTES);
   });
 
-  test("hands on start, forget and the name", async () => {
-    const transport = layer();
+  test("delegates start, discard and self to the inner transport", async () => {
+    const transport = createTransport();
     expect(transport.self).toBe(A);
-    expect(medium.handlers).toBeDefined();
-    await transport.forget("5-0");
-    expect(medium.forgotten).toEqual(["5-0"]);
+    expect(inner.handlers).toBeDefined();
+    await transport.discard("5-0");
+    expect(inner.discarded).toEqual(["5-0"]);
   });
 });
 
-describe("what is told", () => {
-  test("a loss only to the observer, with the message's label", async () => {
-    await layer({ kind: "loss", rate: 1 }).send(B, BYTES, { label: LABEL });
-    expect(medium.sent).toEqual([]);
+describe("fault reporting", () => {
+  test("reports a dropped message and its label only to onFault", async () => {
+    await createTransport({ kind: "loss", rate: 1 }).send(B, BYTES, { label: LABEL });
+    expect(inner.sent).toEqual([]);
     expect(faults).toEqual([{ kind: "lost", to: B, count: 1, rule: 0, label: LABEL }]);
     expect(losses).toEqual([]);
   });
 
-  test("a refusal to the observer alone, so that nobody counts it twice", async () => {
-    await layer({ kind: "saturate", rate: 1 }).send(B, BYTES);
-    expect(medium.sent).toEqual([]);
+  test("reports a rejection only to onFault, so it is not counted twice", async () => {
+    await createTransport({ kind: "saturate", rate: 1 }).send(B, BYTES);
+    expect(inner.sent).toEqual([]);
     expect(faults).toEqual([{ kind: "rejected", to: B, count: 1, rule: 0 }]);
     expect(losses).toEqual([]);
   });
 
-  test("every rule that fired, in the plan's order", async () => {
-    await layer(
+  test("reports every rule that fired, in plan order", async () => {
+    await createTransport(
       { kind: "duplicate", rate: 1, copies: 2 },
       { kind: "corrupt", rate: 1 },
       { kind: "truncate", rate: 1 },
@@ -143,33 +145,33 @@ describe("what is told", () => {
   });
 });
 
-describe("what rules look at", () => {
-  test("a label says whether a message carries an update; without one it does not", async () => {
-    const transport = layer({ kind: "loss", rate: 1, carrying: "update" });
+describe("rule inputs", () => {
+  test("detects updates from the message label and assumes none without a label", async () => {
+    const transport = createTransport({ kind: "loss", rate: 1, carrying: "update" });
     for (const kind of ["summary", "update", "summary+update"]) {
       await transport.send(B, BYTES, { label: { id: "a-1-1", kind } });
     }
     await transport.send(B, BYTES);
-    expect(medium.sent.map(({ label }) => label?.kind)).toEqual(["summary", undefined]);
+    expect(inner.sent.map(({ label }) => label?.kind)).toEqual(["summary", undefined]);
   });
 
-  test("the robots of the run, first as given and then as set, also under a later plan", async () => {
-    const transport = layer({ kind: "isolate" });
+  test("partitions the robots passed to setRobots, even after a plan change", async () => {
+    const transport = createTransport({ kind: "isolate" });
     await transport.send(B, BYTES);
-    expect(medium.sent, "nobody is known yet").toHaveLength(1);
+    expect(inner.sent, "no robots are known yet").toHaveLength(1);
     transport.setRobots(["a", "b"]);
     await transport.send(B, BYTES);
-    expect(medium.sent).toHaveLength(1);
+    expect(inner.sent).toHaveLength(1);
     transport.setPlan({ rules: [{ kind: "halves" }] });
     await transport.send(B, BYTES);
-    expect(medium.sent).toHaveLength(1);
+    expect(inner.sent).toHaveLength(1);
   });
 
-  test("sides are drawn from the seed that all robots share", () => {
+  test("derives partition sides from the shared seed only", () => {
     const robots = Array.from({ length: 20 }, (_, i) => (i === 0 ? "a" : `r${i}`));
     const reached = (seed: string, sharedSeed: string): string => {
       const transport = new FaultyTransport({
-        inner: medium,
+        inner,
         plan: { rules: [{ kind: "halves" }] },
         seed,
         sharedSeed,
@@ -177,9 +179,9 @@ describe("what rules look at", () => {
         timers,
         startedAtMs: 0,
       });
-      const from = medium.sent.length;
+      const from = inner.sent.length;
       for (const robot of robots.slice(1)) void transport.send(robotId(robot), BYTES);
-      return medium.sent
+      return inner.sent
         .slice(from)
         .map(({ to }) => to)
         .join(" ");
@@ -189,12 +191,12 @@ describe("what rules look at", () => {
   });
 });
 
-describe("an echo", () => {
-  test("comes back to its sender, at once or as late as the message, and is reported", async () => {
-    const transport = layer({ kind: "echo", rate: 1 });
+describe("echo", () => {
+  test("sends and reports a copy to the sender, with the same delay as the original", async () => {
+    const transport = createTransport({ kind: "echo", rate: 1 });
     await transport.send(B, BYTES, { label: LABEL });
-    expect(medium.sent.map(({ to }) => to)).toEqual([B, A]);
-    expect(medium.sent[1]!.bytes).toEqual(BYTES);
+    expect(inner.sent.map(({ to }) => to)).toEqual([B, A]);
+    expect(inner.sent[1]!.bytes).toEqual(BYTES);
     expect(faults).toEqual([{ kind: "duplicated", to: B, count: 1, rule: 0, label: LABEL }]);
     transport.setPlan({
       rules: [
@@ -203,95 +205,95 @@ describe("an echo", () => {
       ],
     });
     await transport.send(B, BYTES);
-    expect(medium.sent).toHaveLength(2);
+    expect(inner.sent).toHaveLength(2);
     timers.advance(10);
-    expect(medium.sent.slice(2).map(({ to }) => to)).toEqual([B, A]);
+    expect(inner.sent.slice(2).map(({ to }) => to)).toEqual([B, A]);
   });
 });
 
-describe("a replay", () => {
-  test("is what was sent, whatever the sender does with its array meanwhile", async () => {
+describe("replay", () => {
+  test("replays the original bytes even if the sender modifies its array", async () => {
     const bytes = Uint8Array.from(BYTES);
-    await layer({ kind: "replay", rate: 1, delayMs: 10 }).send(B, bytes);
+    await createTransport({ kind: "replay", rate: 1, delayMs: 10 }).send(B, bytes);
     bytes.fill(0);
     timers.advance(10);
-    expect(medium.sent).toHaveLength(2);
-    expect(medium.sent[1]!.bytes).toEqual(BYTES);
+    expect(inner.sent).toHaveLength(2);
+    expect(inner.sent[1]!.bytes).toEqual(BYTES);
   });
 });
 
-test("padding never makes a message that the medium refuses", async () => {
-  const transport = layer({ kind: "pad", rate: 1, bytes: 1024 });
+test("does not pad a message beyond the size limit", async () => {
+  const transport = createTransport({ kind: "pad", rate: 1, bytes: 1024 });
   await transport.send(B, new Uint8Array(MESSAGE_BYTES_MAX - 1));
-  expect(medium.sent[0]!.bytes).toHaveLength(MESSAGE_BYTES_MAX);
+  expect(inner.sent[0]!.bytes).toHaveLength(MESSAGE_BYTES_MAX);
 });
 
 describe("delay", () => {
-  test("holds a message until its time, while the send is already settled", async () => {
-    const transport = layer({ kind: "delay", delayMs: 10 });
+  test("resolves send immediately and delivers after the delay", async () => {
+    const transport = createTransport({ kind: "delay", delayMs: 10 });
     await transport.send(B, BYTES, { label: LABEL });
     timers.advance(9.9);
-    expect(medium.sent).toEqual([]);
+    expect(inner.sent).toEqual([]);
     expect(transport.heldCount).toBe(1);
     timers.advance(0.1);
-    expect(medium.sent).toEqual([{ to: B, bytes: BYTES, label: LABEL }]);
+    expect(inner.sent).toEqual([{ to: B, bytes: BYTES, label: LABEL }]);
     expect(transport.heldCount).toBe(0);
   });
 
-  test("the sender may change its array meanwhile", async () => {
+  test("delivers the original bytes even if the sender modifies its array", async () => {
     const bytes = Uint8Array.from(BYTES);
-    await layer({ kind: "delay", delayMs: 10 }).send(B, bytes);
+    await createTransport({ kind: "delay", delayMs: 10 }).send(B, bytes);
     bytes.fill(0);
     timers.advance(10);
-    expect(medium.sent[0]!.bytes).toEqual(BYTES);
+    expect(inner.sent[0]!.bytes).toEqual(BYTES);
   });
 
-  test("also when the array is a view of Node's shared pool", async () => {
+  test("copies a pooled Buffer before delaying it", async () => {
     const bytes = Buffer.from(BYTES);
-    await layer({ kind: "delay", delayMs: 10 }).send(B, bytes);
+    await createTransport({ kind: "delay", delayMs: 10 }).send(B, bytes);
     bytes.fill(0);
     timers.advance(10);
-    expect([...medium.sent[0]!.bytes]).toEqual([...BYTES]);
+    expect([...inner.sent[0]!.bytes]).toEqual([...BYTES]);
   });
 
-  test("messages that are delayed equally keep their order", async () => {
-    const transport = layer({ kind: "delay", delayMs: 10 });
+  test("preserves the order of messages with equal delays", async () => {
+    const transport = createTransport({ kind: "delay", delayMs: 10 });
     for (let i = 0; i < 5; i++) await transport.send(B, Uint8Array.of(i));
     timers.advance(10);
-    expect(medium.sent.map(({ bytes }) => bytes[0])).toEqual([0, 1, 2, 3, 4]);
+    expect(inner.sent.map(({ bytes }) => bytes[0])).toEqual([0, 1, 2, 3, 4]);
   });
 
-  test("close forgets what is held, and no alarm is left", async () => {
-    const transport = layer({ kind: "delay", delayMs: 10 });
+  test("drops delayed messages and cancels their timers on close", async () => {
+    const transport = createTransport({ kind: "delay", delayMs: 10 });
     await transport.send(B, BYTES);
     await transport.close();
     expect(timers.pending).toBe(0);
     timers.advance(100);
-    expect(medium.sent).toEqual([]);
-    expect(medium.closed).toBe(true);
+    expect(inner.sent).toEqual([]);
+    expect(inner.closed).toBe(true);
     expect(transport.heldCount).toBe(0);
   });
 
-  test("a medium that breaks meanwhile loses the message with notice, and without a stray rejection", async () => {
-    const transport = layer({ kind: "delay", delayMs: 10 });
+  test("reports a loss instead of an unhandled rejection when a delayed send fails", async () => {
+    const transport = createTransport({ kind: "delay", delayMs: 10 });
     await transport.send(B, BYTES);
-    medium.reply = Promise.reject(new Error("broken"));
+    inner.reply = Promise.reject(new Error("broken"));
     timers.advance(10);
-    await medium.reply.catch(() => {});
+    await inner.reply.catch(() => {});
     await Promise.resolve();
     expect(losses).toEqual(["1 to b: unreachable"]);
   });
 
-  test("holds a bounded number of messages; more are lost with notice", async () => {
-    const transport = layer({ kind: "delay", delayMs: 10 });
+  test("drops and reports delayed messages beyond HELD_MESSAGES_MAX", async () => {
+    const transport = createTransport({ kind: "delay", delayMs: 10 });
     for (let i = 0; i < HELD_MESSAGES_MAX + 3; i++) void transport.send(B, BYTES);
     expect(transport.heldCount).toBe(HELD_MESSAGES_MAX);
     expect(losses).toEqual(Array(3).fill("1 to b: outbox-full"));
     await transport.close();
   });
 
-  test("holds a bounded number of bytes, and has room again once they left", async () => {
-    const transport = layer({ kind: "delay", delayMs: 10 });
+  test("drops delayed messages beyond HELD_BYTES_MAX until earlier ones are delivered", async () => {
+    const transport = createTransport({ kind: "delay", delayMs: 10 });
     const large = new Uint8Array(MESSAGE_BYTES_MAX);
     const fit = HELD_BYTES_MAX / MESSAGE_BYTES_MAX;
     for (let i = 0; i < fit; i++) void transport.send(B, large);
@@ -306,54 +308,54 @@ describe("delay", () => {
   });
 });
 
-describe("refusals", () => {
-  test("a message that the plan would lose is refused all the same if it is too large", async () => {
-    const transport = layer({ kind: "loss", rate: 1 });
+describe("send errors", () => {
+  test("rejects an oversized message even if the plan would drop it", async () => {
+    const transport = createTransport({ kind: "loss", rate: 1 });
     const large = new Uint8Array(MESSAGE_BYTES_MAX + 1);
     await expect(transport.send(B, large)).rejects.toThrow(RangeError);
     expect(faults).toEqual([]);
   });
 
-  test("a message that the plan would lose is refused all the same after close", async () => {
-    const transport = layer({ kind: "loss", rate: 1 });
+  test("rejects a send after close even if the plan would drop it", async () => {
+    const transport = createTransport({ kind: "loss", rate: 1 });
     await transport.close();
-    await expect(transport.send(B, BYTES)).rejects.toThrow(TransportClosed);
+    await expect(transport.send(B, BYTES)).rejects.toThrow(TransportClosedError);
   });
 
-  test("a broken medium rejects the send, however many copies there are", async () => {
-    medium.reply = Promise.reject(new Error("broken"));
-    const transport = layer({ kind: "duplicate", rate: 1, copies: 2 });
+  test("rejects a duplicated send when the inner transport fails", async () => {
+    inner.reply = Promise.reject(new Error("broken"));
+    const transport = createTransport({ kind: "duplicate", rate: 1, copies: 2 });
     await expect(transport.send(B, BYTES)).rejects.toThrow("broken");
-    expect(medium.sent).toHaveLength(3);
+    expect(inner.sent).toHaveLength(3);
   });
 });
 
-describe("a new plan", () => {
-  test("applies from the next message on, and those held keep their fate", async () => {
-    const transport = layer({ kind: "delay", delayMs: 10 });
+describe("setPlan", () => {
+  test("applies the new plan to later messages but not to those already delayed", async () => {
+    const transport = createTransport({ kind: "delay", delayMs: 10 });
     await transport.send(B, Uint8Array.of(1));
     transport.setPlan({ rules: [{ kind: "loss", rate: 1 }] });
     await transport.send(B, Uint8Array.of(2));
     transport.setPlan({ rules: [] });
     await transport.send(B, Uint8Array.of(3));
     timers.advance(10);
-    expect(medium.sent.map(({ bytes }) => bytes[0])).toEqual([3, 1]);
+    expect(inner.sent.map(({ bytes }) => bytes[0])).toEqual([3, 1]);
     expect(faults.map(({ kind }) => kind)).toEqual(["delayed", "lost"]);
   });
 
-  test("counts afresh, and its windows go on from when the run began", async () => {
-    const transport = layer({ kind: "loss", rate: 1, untilMs: 10 });
+  test("resets firing counts and keeps time windows relative to the run's start", async () => {
+    const transport = createTransport({ kind: "loss", rate: 1, untilMs: 10 });
     await transport.send(B, BYTES);
     expect(transport.injector.fired).toEqual([1]);
     timers.advance(10);
     await transport.send(B, BYTES);
-    expect(medium.sent).toHaveLength(1);
+    expect(inner.sent).toHaveLength(1);
     transport.setPlan({ rules: [{ kind: "loss", rate: 1, afterMs: 15 }] });
     expect(transport.injector.neverFired()).toEqual([0]);
     await transport.send(B, BYTES);
     timers.advance(5);
     await transport.send(B, BYTES);
-    expect(medium.sent).toHaveLength(2);
+    expect(inner.sent).toHaveLength(2);
     expect(transport.injector.fired).toEqual([1]);
   });
 });

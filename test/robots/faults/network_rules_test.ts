@@ -1,6 +1,4 @@
-/**
- * Goal: whoever changes what happens everywhere leaves cuts and the faults of single links as they are.
- */
+/** Tests that changing network-wide faults preserves partitions and per-link rules. */
 import { expect, test } from "vitest";
 
 import { networkOf, networkRules, withNetwork } from "../../../robots/faults/network_rules.ts";
@@ -8,7 +6,7 @@ import type { FaultPlan, Rule } from "../../../robots/faults/plan.ts";
 
 const FAULTS = { loss: 0.1, duplicate: 0.2, delayMs: 30 };
 
-test("faults everywhere are replaced, and others stay", () => {
+test("withNetwork replaces network-wide rules and keeps all others", () => {
   const others: Rule[] = [
     { kind: "partition", groups: [["r1"], ["r2"]] },
     { kind: "loss", rate: 1, from: ["r1"] },

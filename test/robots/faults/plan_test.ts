@@ -1,5 +1,5 @@
 /**
- * Fifty kinds of rules, and each of them can be made to fire.
+ * Tests the catalog of rule kinds and that every kind can fire.
  *
  * @module
  */
@@ -8,7 +8,7 @@ import { KeyedRandom } from "../../../robots/engine/random.ts";
 import { drawNames, ruleKeys } from "../../../robots/faults/draws.ts";
 import { faultOf } from "../../../robots/faults/fault.ts";
 import { FaultyClocks } from "../../../robots/faults/faulty_clocks.ts";
-import { LifecycleFaults } from "../../../robots/faults/life_faults.ts";
+import { LifecycleFaults } from "../../../robots/faults/lifecycle_faults.ts";
 import {
   appliesAt,
   familyOf,
@@ -20,17 +20,17 @@ import {
   type Rule,
   RULE_KINDS,
 } from "../../../robots/faults/plan.ts";
-import { isStrikingRule, Schedule } from "../../../robots/faults/process_schedule.ts";
+import { isScheduledRule, Schedule } from "../../../robots/faults/process_schedule.ts";
 import { StoreFaults } from "../../../robots/faults/store_faults.ts";
 import { TickFaults } from "../../../robots/faults/tick_faults.ts";
 import { FaultInjector } from "../../../robots/faults/fault_injector.ts";
 import { EXAMPLE_ROBOTS, examplePlan } from "../../support/example_plan.ts";
-import { BYTES } from "../../support/fates.ts";
+import { BYTES } from "../../support/fault_outcomes.ts";
 
 const MINUTE_MS = 60_000;
 
-describe("kinds", () => {
-  test("there are fifty, in four families, and the example plan has one of each in order", () => {
+describe("rule kinds", () => {
+  test("defines 50 kinds in four families, with one example each", () => {
     expect(examplePlan().rules.map(({ kind }) => kind)).toEqual(RULE_KINDS);
     const counts = Map.groupBy(RULE_KINDS, familyOf);
     expect([...counts].map(([family, kinds]) => [family, kinds.length])).toEqual([
@@ -41,7 +41,7 @@ describe("kinds", () => {
     ]);
   });
 
-  test("each rule is of one family", () => {
+  test("each rule matches exactly one family type guard", () => {
     for (const rule of examplePlan().rules) {
       const guards = {
         message: isMessageRule(rule),
@@ -49,17 +49,17 @@ describe("kinds", () => {
         process: isProcessRule(rule),
         store: isStoreRule(rule),
       };
-      const of = Object.entries(guards).flatMap(([family, is]) => (is ? [family] : []));
-      expect(of).toEqual([familyOf(rule.kind)]);
+      const families = Object.entries(guards).flatMap(([family, is]) => (is ? [family] : []));
+      expect(families).toEqual([familyOf(rule.kind)]);
     }
   });
 
-  test("what is no kind has no family", () => {
+  test("familyOf returns undefined for an unknown kind", () => {
     expect(familyOf("earthquake")).toBeUndefined();
     expect(familyOf("toString")).toBeUndefined();
   });
 
-  test("observers hear of each that is about messages, and of no other", () => {
+  test("faultOf accepts message and partition rules and throws for others", () => {
     for (const rule of examplePlan().rules) {
       if (isMessageRule(rule) || isPartitionRule(rule)) expect(faultOf(rule)).toMatch(/^[a-z]+$/);
       else expect(() => faultOf(rule)).toThrow(`got ${rule.kind}`);
@@ -67,7 +67,7 @@ describe("kinds", () => {
   });
 });
 
-test("a window is closed at its beginning and open at its end", () => {
+test("appliesAt includes the start of a window and excludes its end", () => {
   const window = { afterMs: 10, untilMs: 20 };
   expect([9, 10, 19, 20].map((atMs) => appliesAt(window, atMs))).toEqual([
     false,
@@ -79,7 +79,7 @@ test("a window is closed at its beginning and open at its end", () => {
   expect(appliesAt({}, -1)).toBe(false);
 });
 
-test("draws are named by kind and by whom rules are about, and equal ones are numbered", () => {
+test("drawNames identifies rules by kind and targets and numbers duplicates", () => {
   const rules: Rule[] = [
     { kind: "loss", rate: 0.1 },
     { kind: "loss", rate: 0.2, carrying: "update", afterMs: 5 },
@@ -96,18 +96,18 @@ test("draws are named by kind and by whom rules are about, and equal ones are nu
   ]);
 });
 
-/** Does to one rule what a minute of a busy run does, and says how often it fired. */
+/** Exercises a rule with one minute of heavy activity and returns its firing count. */
 function firings(rule: Rule): number {
   const plan: FaultPlan = { ...examplePlan(), rules: [rule] };
   const injector = new FaultInjector(plan, "", EXAMPLE_ROBOTS);
-  const { note } = injector;
-  const ticks = new TickFaults(plan, "", EXAMPLE_ROBOTS, note);
-  const clocks = new FaultyClocks(plan, "", EXAMPLE_ROBOTS, note);
-  const generations = new LifecycleFaults(plan, "", EXAMPLE_ROBOTS, note);
-  const store = new StoreFaults(plan, "", EXAMPLE_ROBOTS, note);
-  if (isStrikingRule(rule) && !rule.kind.startsWith("clock-")) {
+  const { recordFiring } = injector;
+  const ticks = new TickFaults(plan, "", EXAMPLE_ROBOTS, recordFiring);
+  const clocks = new FaultyClocks(plan, "", EXAMPLE_ROBOTS, recordFiring);
+  const lifecycle = new LifecycleFaults(plan, "", EXAMPLE_ROBOTS, recordFiring);
+  const store = new StoreFaults(plan, "", EXAMPLE_ROBOTS, recordFiring);
+  if (isScheduledRule(rule) && !rule.kind.startsWith("clock-")) {
     const draws = new KeyedRandom(plan.seed!);
-    note(
+    recordFiring(
       0,
       new Schedule(rule, ruleKeys(plan.rules)[0]!, draws, EXAMPLE_ROBOTS).between(0, MINUTE_MS)
         .length,
@@ -116,25 +116,25 @@ function firings(rule: Rule): number {
   for (let atMs = 0, n = 0; atMs < MINUTE_MS; atMs += 50) {
     for (const [robot, from] of EXAMPLE_ROBOTS.entries()) {
       n += 1;
-      if (atMs === 0) generations.lateStartMs(robot);
+      if (atMs === 0) lifecycle.lateStartMs(robot);
       clocks.read(robot, atMs);
-      ticks.fate(robot, n, atMs);
-      generations.slowMs(robot, atMs);
+      ticks.decide(robot, n, atMs);
+      lifecycle.slowMs(robot, atMs);
       for (const to of EXAMPLE_ROBOTS.filter((other) => other !== from)) {
-        injector.fate(from, to, atMs, BYTES, n % 2 === 0);
+        injector.decide(from, to, atMs, BYTES, n % 2 === 0);
       }
       if (atMs % 1000 > 0) continue;
-      generations.deathAfterStart(robot, atMs);
+      lifecycle.crashAfterStart(robot, atMs);
       store.claim(robot, n, atMs);
-      store.awayMs(robot, atMs);
-      generations.diesAtClaim(robot, atMs);
+      store.outageMs(robot, atMs);
+      lifecycle.crashesAtClaim(robot, atMs);
       store.failsToWrite(robot, n, atMs);
-      generations.diesAtWrite(robot, atMs);
+      lifecycle.crashesAtWrite(robot, atMs);
     }
   }
   return injector.fired[0]!;
 }
 
-test.each(examplePlan().rules)("$kind fires", (rule) => {
+test.each(examplePlan().rules)("the $kind example fires within a minute", (rule) => {
   expect(firings(rule)).toBeGreaterThan(0);
 });

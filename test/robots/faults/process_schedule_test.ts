@@ -1,5 +1,5 @@
 /**
- * When and whom rules strike that come about every so often.
+ * Tests the timing and targets of scheduled faults.
  *
  * @module
  */
@@ -9,34 +9,34 @@ import { KeyedRandom } from "../../../robots/engine/random.ts";
 import { ruleKeys } from "../../../robots/faults/draws.ts";
 import { RULE_KINDS } from "../../../robots/faults/plan.ts";
 import {
-  isStrikingRule,
+  isScheduledRule,
   NO_ROBOT,
   type ProcessFault,
   Schedule,
-  type StrikingRule,
+  type ScheduledRule,
 } from "../../../robots/faults/process_schedule.ts";
 import { examplePlan } from "../../support/example_plan.ts";
 
 const ROBOTS = ["r1", "r2", "r3", "r4", "r5"];
-const CRASH: StrikingRule = { kind: "crash", everyMs: 100, downMs: 20 };
+const CRASH: ScheduledRule = { kind: "crash", everyMs: 100, downMs: 20 };
 
-function between(rule: StrikingRule, fromMs: number, untilMs: number, seed = "7"): ProcessFault[] {
+function between(rule: ScheduledRule, fromMs: number, untilMs: number, seed = "7"): ProcessFault[] {
   const schedule = new Schedule(rule, ruleKeys([rule])[0]!, new KeyedRandom(seed), ROBOTS);
   return schedule.between(fromMs, untilMs);
 }
 
-describe("times", () => {
-  test("one in each period, somewhere in it", () => {
+describe("fault times", () => {
+  test("schedules one fault at a random time in each period", () => {
     const all = between({ ...CRASH, afterMs: 50 }, 0, 10_050);
     expect(all).toHaveLength(100);
-    const into = all.map(({ atMs }, n) => atMs - 50 - n * 100);
-    expect(Math.min(...into)).toBeGreaterThanOrEqual(0);
-    expect(Math.min(...into)).toBeLessThan(10);
-    expect(Math.max(...into)).toBeGreaterThan(90);
-    expect(Math.max(...into)).toBeLessThan(100);
+    const offsets = all.map(({ atMs }, n) => atMs - 50 - n * 100);
+    expect(Math.min(...offsets)).toBeGreaterThanOrEqual(0);
+    expect(Math.min(...offsets)).toBeLessThan(10);
+    expect(Math.max(...offsets)).toBeGreaterThan(90);
+    expect(Math.max(...offsets)).toBeLessThan(100);
   });
 
-  test("are the same in whatever pieces one asks for them", () => {
+  test("returns the same faults however the time range is split", () => {
     const anyCuts = fc.array(fc.double({ min: 0, max: 2000, noNaN: true }), { maxLength: 10 });
     fc.assert(
       fc.property(anyCuts, (cuts) => {
@@ -47,7 +47,7 @@ describe("times", () => {
     );
   });
 
-  test("are those of the rule's window only, and the window moves none but with its beginning", () => {
+  test("truncates the schedule at untilMs and shifts it by afterMs", () => {
     const all = between(CRASH, 0, 5000);
     const until = between({ ...CRASH, untilMs: 2500 }, 0, 5000);
     expect(until).toEqual(all.filter(({ atMs }) => atMs < 2500));
@@ -58,33 +58,31 @@ describe("times", () => {
     );
   });
 
-  test("end: a span without one is refused, but not when the rule has its own", () => {
-    expect(() => between(CRASH, 0, Infinity)).toThrow(
-      "cannot list strikes because untilMs must be finite: got Infinity",
-    );
+  test("rejects an unbounded range unless the rule has an end time", () => {
+    expect(() => between(CRASH, 0, Infinity)).toThrow("untilMs must be finite, got Infinity");
     expect(between({ ...CRASH, untilMs: 1000 }, 0, Infinity)).toHaveLength(10);
-    // As only a plan that nobody checked could have it.
+    // A period of 0 can occur only in an unvalidated plan.
     expect(between({ ...CRASH, everyMs: 0 }, 0, 50)).toHaveLength(50);
   });
 });
 
-describe("victims", () => {
-  test("everybody about equally often", () => {
+describe("fault targets", () => {
+  test("targets all robots about equally often", () => {
     const counts = ROBOTS.map(
-      (_, robot) => between(CRASH, 0, 500_000).filter((strike) => strike.robot === robot).length,
+      (_, robot) => between(CRASH, 0, 500_000).filter((fault) => fault.robot === robot).length,
     );
     // 1,000 each; five standard deviations are 141.
     for (const count of counts) expect(Math.abs(count - 1000)).toBeLessThan(141);
   });
 
-  test("only those that the rule names, by their place, as far as the run has them", () => {
-    const rule: StrikingRule = { ...CRASH, robots: ["r5", "r9", "r2"] };
+  test("targets only the listed robots that exist in the run", () => {
+    const rule: ScheduledRule = { ...CRASH, robots: ["r5", "r9", "r2"] };
     expect(new Set(between(rule, 0, 5000).map(({ robot }) => robot))).toEqual(new Set([1, 4]));
     expect(between({ ...CRASH, robots: ["r9"] }, 0, 5000)).toEqual([]);
   });
 
-  test("a power cut hits all of them at once", () => {
-    const rule: StrikingRule = { kind: "power-cut", everyMs: 100, downMs: 20 };
+  test("power-cut targets all eligible robots at the same time", () => {
+    const rule: ScheduledRule = { kind: "power-cut", everyMs: 100, downMs: 20 };
     const cuts = Map.groupBy(between(rule, 0, 500), ({ atMs }) => atMs);
     expect(cuts.size).toBe(5);
     for (const cut of cuts.values()) expect(cut.map(({ robot }) => robot)).toEqual([0, 1, 2, 3, 4]);
@@ -92,17 +90,17 @@ describe("victims", () => {
     expect(some.map(({ robot }) => robot)).toEqual([3, 0]);
   });
 
-  test("nobody when the store forgets", () => {
-    const forgot = between({ kind: "store-amnesia", everyMs: 100 }, 0, 300);
-    expect(forgot.map(({ robot, forMs }) => [robot, forMs])).toEqual([
+  test("store-amnesia targets no robot", () => {
+    const faults = between({ kind: "store-amnesia", everyMs: 100 }, 0, 300);
+    expect(faults.map(({ robot, forMs }) => [robot, forMs])).toEqual([
       [NO_ROBOT, 0],
       [NO_ROBOT, 0],
       [NO_ROBOT, 0],
     ]);
   });
 
-  test("a crash loop begins once", () => {
-    const rule: StrikingRule = { kind: "crash-loop", times: 5, downMs: 20, afterMs: 100 };
+  test("crash-loop schedules only its first crash", () => {
+    const rule: ScheduledRule = { kind: "crash-loop", times: 5, downMs: 20, afterMs: 100 };
     const [first, ...others] = between(rule, 0, 100_000);
     expect(others).toEqual([]);
     expect(first!.atMs).toBeGreaterThanOrEqual(100);
@@ -111,8 +109,8 @@ describe("victims", () => {
   });
 });
 
-test("a strike says how long it lasts", () => {
-  const rules: StrikingRule[] = [
+test("reports the duration of each fault", () => {
+  const rules: ScheduledRule[] = [
     { kind: "crash", everyMs: 100, downMs: 20 },
     { kind: "pause", everyMs: 100, forMs: 30 },
     { kind: "clock-freeze", everyMs: 100, forMs: 40 },
@@ -121,9 +119,9 @@ test("a strike says how long it lasts", () => {
   expect(rules.map((rule) => between(rule, 0, 1000)[0]!.forMs)).toEqual([20, 30, 40, 0]);
 });
 
-test("eight kinds strike by themselves", () => {
+test("isScheduledRule matches exactly eight rule kinds", () => {
   const kinds = examplePlan()
-    .rules.filter(isStrikingRule)
+    .rules.filter(isScheduledRule)
     .map(({ kind }) => kind);
   expect(kinds).toEqual([
     "crash",
@@ -138,7 +136,7 @@ test("eight kinds strike by themselves", () => {
   expect(RULE_KINDS).toEqual(expect.arrayContaining(kinds));
 });
 
-test("seeds and rules have times of their own", () => {
+test("produces different schedules for different seeds and rules", () => {
   const [one, other] = ["7", "8"].map((seed) => between(CRASH, 0, 1000, seed));
   expect(one).not.toEqual(other);
   expect(between({ kind: "pause", everyMs: 100, forMs: 20 }, 0, 1000)).not.toEqual(one);

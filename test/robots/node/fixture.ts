@@ -1,5 +1,5 @@
 /**
- * Nodes under test: one driven by hand in time that stands still, and processes of `hearsay node`.
+ * Test fixtures: an in-process node with a manual clock, and `hearsay node` child processes.
  *
  * @module
  */
@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { Writable } from "node:stream";
 import { onTestFinished } from "vitest";
 
-import { LivingNode } from "../../../robots/node/living_node.ts";
+import { NodeRuntime } from "../../../robots/node/node_runtime.ts";
 import type { Body, Message } from "../../../robots/node/message.ts";
 import type { NodeProgram } from "../../../robots/node/node.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
@@ -21,20 +21,20 @@ interface Timer {
   readonly action: () => void;
 }
 
-/** A life of a node and its whole world. */
-export class HandDriven {
-  readonly node: LivingNode;
+/** A node runtime with a fake environment that records messages, logs and errors. */
+export class NodeHarness {
+  readonly node: NodeRuntime;
   readonly sent: Message[] = [];
   readonly logged: string[] = [];
-  readonly broken: unknown[] = [];
+  readonly errors: unknown[] = [];
   nowMs = 0;
   #timers: Timer[] = [];
 
-  constructor(program: NodeProgram, { args = [] as readonly string[], luck = 0 } = {}) {
-    this.node = new LivingNode(program, {
+  constructor(program: NodeProgram, { args = [] as readonly string[], random = 0 } = {}) {
+    this.node = new NodeRuntime(program, {
       args,
       nowMs: () => this.nowMs,
-      random: () => luck,
+      random: () => random,
       after: (delayMs, action) => {
         const timer = { dueMs: this.nowMs + delayMs, action };
         this.#timers.push(timer);
@@ -44,30 +44,30 @@ export class HandDriven {
       },
       send: (message) => this.sent.push(JSON.parse(JSON.stringify(message)) as Message),
       log: (text) => this.logged.push(text),
-      broke: (error) => this.broken.push(error),
+      onError: (error) => this.errors.push(error),
     });
   }
 
-  /** Timers that wait. */
-  get waiting(): number {
+  /** Number of pending timers. */
+  get pendingTimers(): number {
     return this.#timers.length;
   }
 
-  /** Bodies sent so far; they are forgotten. */
+  /** Returns and clears the message bodies sent so far. */
   bodies(): Body[] {
     return this.sent.splice(0).map(({ body }) => body);
   }
 
-  hear(body: Body, src = "c1"): void {
+  receive(body: Body, src = "c1"): void {
     this.node.receive({ src, dest: this.node.id || "n1", body });
   }
 
   init(ids: readonly string[] = ["n1", "n2", "n3"]): void {
-    this.hear({ type: "init", msg_id: 1, node_id: "n1", node_ids: ids }, "c0");
+    this.receive({ type: "init", msg_id: 1, node_id: "n1", node_ids: ids }, "c0");
   }
 
-  /** Lets time pass, one timer after the other, and what hangs on them. */
-  async pass(ms: number): Promise<void> {
+  /** Advances the clock, firing timers in order and flushing promises after each. */
+  async advance(ms: number): Promise<void> {
     const endMs = this.nowMs + ms;
     for (;;) {
       await turn();
@@ -81,24 +81,24 @@ export class HandDriven {
   }
 }
 
-/** A node that has heard its name. Its answer to that is forgotten. */
+/** Creates an initialized node and discards its `init_ok`. */
 export function readyNode(
   program: NodeProgram,
-  options?: { args?: readonly string[]; luck?: number },
-): HandDriven {
-  const driven = new HandDriven(program, options);
-  driven.init();
-  driven.sent.length = 0;
-  return driven;
+  options?: { args?: readonly string[]; random?: number },
+): NodeHarness {
+  const harness = new NodeHarness(program, options);
+  harness.init();
+  harness.sent.length = 0;
+  return harness;
 }
 
-/** Carries on all promises that are ready. */
+/** Waits one event-loop turn, so that pending promise callbacks run. */
 export function turn(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }
 
-/** A stream that takes one write whenever it is told to. */
-export class Slow extends Writable {
+/** A stream that completes each write only when `take` is called. */
+export class ManualStream extends Writable {
   readonly writes: string[] = [];
   take = (): void => {};
 
@@ -108,15 +108,15 @@ export class Slow extends Writable {
   }
 }
 
-/** A process and what it has written so far. */
+/** A child process and its output so far. */
 export interface NodeProcess {
   readonly child: ChildProcessWithoutNullStreams;
   readonly stdout: () => string;
   readonly stderr: () => string;
   /** Exit code, or the signal that ended it. */
   readonly closed: Promise<number | string | null>;
-  tell(body: Body): void;
-  /** The bodies of all that it sent. */
+  send(body: Body): void;
+  /** Returns the bodies of all messages that the process has sent. */
   bodies(): Body[];
 }
 
@@ -125,7 +125,7 @@ export function startNode(source: string, ...args: string[]): NodeProcess {
   return startNodeFile(writeModule(source), ...args);
 }
 
-/** A module in a folder of its own; returns its path. */
+/** Writes a module to a new temporary directory and returns its path. */
 export function writeModule(source: string, name = "node.ts"): string {
   const file = join(tempDirectory(), name);
   writeFileSync(file, source);
@@ -138,7 +138,7 @@ export function startNodeFile(file: string, ...args: string[]): NodeProcess {
   let stderr = "";
   child.stdout.setEncoding("utf8").on("data", (text: string) => (stdout += text));
   child.stderr.setEncoding("utf8").on("data", (text: string) => (stderr += text));
-  // It may end before it has read everything.
+  // Ignore EPIPE: the child may exit before reading all input.
   child.stdin.on("error", () => {});
   const closed = new Promise<number | string | null>((resolve) => {
     child.once("close", (code, signal) => resolve(code ?? signal));
@@ -149,7 +149,7 @@ export function startNodeFile(file: string, ...args: string[]): NodeProcess {
     stdout: () => stdout,
     stderr: () => stderr,
     closed,
-    tell: (body) => void child.stdin.write(`${JSON.stringify({ src: "c1", dest: "n1", body })}\n`),
+    send: (body) => void child.stdin.write(`${JSON.stringify({ src: "c1", dest: "n1", body })}\n`),
     bodies: () =>
       stdout
         .split("\n")

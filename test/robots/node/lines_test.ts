@@ -1,15 +1,13 @@
-/**
- * Goal: a line that is no message says why, and lines leave in order however slowly they are taken.
- */
+/** Tests message parsing errors, and LineWriter's ordering and backpressure. */
 import { PassThrough, type Writable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { describe, expect, it } from "vitest";
 
 import { LineWriter } from "../../../robots/node/line_writer.ts";
 import { parseMessage } from "../../../robots/node/parse_message.ts";
-import { Slow, turn } from "./fixture.ts";
+import { ManualStream, turn } from "./fixture.ts";
 
-describe("a line", () => {
+describe("parseMessage", () => {
   it.each([
     ["{", /^Expected property name/],
     ["\u0007", /^Unexpected token '\?', "\?" is not valid JSON$/],
@@ -19,11 +17,11 @@ describe("a line", () => {
     ['{"src":"c1","dest":1,"body":{}}', "dest must be a string"],
     ['{"src":"c1","dest":"n1"}', "body must be an object"],
     ['{"src":"c1","dest":"n1","body":[]}', "body must be an object"],
-  ])("that is no message says why: %s", (line, problem) => {
+  ])("explains why %s is not a valid message", (line, problem) => {
     expect(parseMessage(line)).toEqual({ ok: false, problem: expect.stringMatching(problem) });
   });
 
-  it("is a message, whatever its body holds", () => {
+  it("accepts any object as the message body", () => {
     const message = { id: 3, src: "c1", dest: "n1", body: { a: [null] } };
     expect(parseMessage(`${JSON.stringify(message)}\r`)).toEqual({ ok: true, message });
   });
@@ -32,16 +30,16 @@ describe("a line", () => {
 function writerTo(stream: Writable): { writer: LineWriter; events: string[] } {
   const events: string[] = [];
   const writer = new LineWriter(stream, {
-    pressed: () => events.push("pressed"),
-    relieved: () => events.push("relieved"),
-    failed: (error) => events.push(error.message),
+    onBackpressure: () => events.push("backpressure"),
+    onDrain: () => events.push("drain"),
+    onError: (error) => events.push(error.message),
   });
   return { writer, events };
 }
 
-describe("lines that go out", () => {
-  it("leave together when they were written in one turn", async () => {
-    const slow = new Slow();
+describe("LineWriter", () => {
+  it("batches lines from one event-loop turn into one write", async () => {
+    const slow = new ManualStream();
     const { writer } = writerTo(slow);
     writer.write("a");
     await Promise.resolve();
@@ -57,8 +55,8 @@ describe("lines that go out", () => {
     expect(slow.writes).toEqual(["a\nb\n", "c\nd\n"]);
   });
 
-  it("say when too many wait, and when it is over", async () => {
-    const slow = new Slow();
+  it("signals backpressure when the buffer fills and again when it drains", async () => {
+    const slow = new ManualStream();
     const { writer, events } = writerTo(slow);
     writer.write("first");
     await turn();
@@ -66,23 +64,25 @@ describe("lines that go out", () => {
     writer.write(long);
     await turn();
     writer.write(long);
-    expect(events).toEqual(["pressed"]);
+    expect(events).toEqual(["backpressure"]);
     slow.take();
     await turn();
-    expect(events).toEqual(["pressed", "relieved"]);
+    expect(events).toEqual(["backpressure", "drain"]);
     expect(slow.writes).toEqual(["first\n", `${long}\n${long}\n`]);
   });
 
-  it("fail when nobody takes them for too long", async () => {
-    const slow = new Slow();
+  it("fails when a stalled reader causes the buffer limit to be exceeded", async () => {
+    const slow = new ManualStream();
     const { writer, events } = writerTo(slow);
     writer.write("first");
     await turn();
     const long = "x".repeat(2 ** 20);
     for (let i = 0; i < 200; i++) writer.write(long);
     expect(events).toEqual([
-      "pressed",
-      expect.stringMatching(/^cannot write because somebody must read it: \d+ characters wait$/),
+      "backpressure",
+      expect.stringMatching(
+        /^cannot write output: the reader has stalled with \d+ characters buffered$/,
+      ),
     ]);
     slow.take();
     await turn();
@@ -92,7 +92,7 @@ describe("lines that go out", () => {
     expect(events).toHaveLength(2);
   });
 
-  it("can be handed on at once, in order", async () => {
+  it("flush writes buffered lines immediately and in order", async () => {
     const through = new PassThrough();
     const { writer } = writerTo(through);
     for (let i = 0; i < 3; i++) writer.write(`${i}`);
@@ -104,8 +104,8 @@ describe("lines that go out", () => {
     expect(await text(through)).toBe("0\n1\n2\n3\n4\n");
   });
 
-  it("fail with their stream, once", async () => {
-    const slow = new Slow();
+  it("reports a stream error once", async () => {
+    const slow = new ManualStream();
     const { writer, events } = writerTo(slow);
     writer.write("a");
     await turn();

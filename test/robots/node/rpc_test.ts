@@ -1,23 +1,21 @@
-/**
- * Goal: whoever asks gets the answer, or learns that there is none.
- */
+/** Tests RPCs, timeouts, service clients and RPC errors. */
 import { describe, expect, it } from "vitest";
 
 import type { Body } from "../../../robots/node/message.ts";
 import type { KeyValue, Node } from "../../../robots/node/node.ts";
-import { type HandDriven, readyNode, turn } from "./fixture.ts";
+import { type NodeHarness, readyNode, turn } from "./fixture.ts";
 
-/** How an attempt ended: its value, or the code and text of its error. */
+/** The result of a call: its value, or its error code and message. */
 type Outcome = { readonly value: unknown } | { readonly code: number; readonly text: string };
 
-/** A node that tries something, what it sent, and how that ends. */
-function trying(attempt: (node: Node) => Promise<unknown>): {
-  driven: HandDriven;
-  asked: Body[];
+/** Runs `attempt` on a node and captures its requests and outcomes. */
+function runAttempt(attempt: (node: Node) => Promise<unknown>): {
+  harness: NodeHarness;
+  requests: Body[];
   outcomes: Outcome[];
 } {
   const outcomes: Outcome[] = [];
-  const driven = readyNode((node) => {
+  const harness = readyNode((node) => {
     node.on("go", () => {
       attempt(node).then(
         (value) => outcomes.push({ value }),
@@ -28,30 +26,32 @@ function trying(attempt: (node: Node) => Promise<unknown>): {
       );
     });
   });
-  driven.hear({ type: "go" });
-  return { driven, asked: driven.bodies(), outcomes };
+  harness.receive({ type: "go" });
+  return { harness, requests: harness.bodies(), outcomes };
 }
 
-/** What is asked of a store, and how that ends when it answers so. */
+/** Runs a key-value call against a canned response and returns the request and the outcome. */
 async function outcomeOf(
   use: (kv: KeyValue) => Promise<unknown>,
-  answer: Body,
+  response: Body,
 ): Promise<[Body, Outcome | undefined]> {
-  const { driven, asked, outcomes } = trying((node) => use(node.kv("seq-kv")));
-  driven.hear({ ...answer, in_reply_to: 1 }, "seq-kv");
+  const { harness, requests, outcomes } = runAttempt((node) => use(node.kv("seq-kv")));
+  harness.receive({ ...response, in_reply_to: 1 }, "seq-kv");
   await turn();
-  return [asked[0]!, outcomes[0]];
+  return [requests[0]!, outcomes[0]];
 }
 
 describe("rpc", () => {
-  it("resolves with the answer, the first one only", async () => {
-    const { driven, asked, outcomes } = trying((node) => node.rpc("n2", { type: "ask", x: 1 }));
-    expect(asked).toEqual([{ type: "ask", x: 1, msg_id: 1 }]);
-    driven.hear({ type: "ask_ok", y: 2, in_reply_to: 99 }, "n2");
-    driven.hear({ type: "ask_ok", y: 3, in_reply_to: 1 }, "n2");
-    driven.hear({ type: "ask_ok", y: 4, in_reply_to: 1 }, "n2");
-    expect(driven.waiting).toBe(0);
-    await driven.pass(5000);
+  it("resolves with the first matching response", async () => {
+    const { harness, requests, outcomes } = runAttempt((node) =>
+      node.rpc("n2", { type: "ask", x: 1 }),
+    );
+    expect(requests).toEqual([{ type: "ask", x: 1, msg_id: 1 }]);
+    harness.receive({ type: "ask_ok", y: 2, in_reply_to: 99 }, "n2");
+    harness.receive({ type: "ask_ok", y: 3, in_reply_to: 1 }, "n2");
+    harness.receive({ type: "ask_ok", y: 4, in_reply_to: 1 }, "n2");
+    expect(harness.pendingTimers).toBe(0);
+    await harness.advance(5000);
     expect(outcomes).toEqual([{ value: { type: "ask_ok", y: 3, in_reply_to: 1 } }]);
   });
 
@@ -62,37 +62,37 @@ describe("rpc", () => {
     ],
     [{ code: 1234 }, { code: 1234, text: "" }],
     [{}, { code: 13, text: "" }],
-  ])("rejects with the error that is answered: %j", async (fields, outcome) => {
-    const { driven, outcomes } = trying((node) => node.rpc("n2", { type: "ask" }));
-    driven.hear({ type: "error", in_reply_to: 1, ...fields }, "n2");
+  ])("rejects on an error response: %j", async (fields, outcome) => {
+    const { harness, outcomes } = runAttempt((node) => node.rpc("n2", { type: "ask" }));
+    harness.receive({ type: "error", in_reply_to: 1, ...fields }, "n2");
     await turn();
     expect(outcomes).toEqual([outcome]);
   });
 
-  it("gives up after a second, or when it is told", async () => {
-    const slow = trying((node) => node.rpc("n2", { type: "ask" }));
-    const quick = trying((node) => node.rpc("n2", { type: "ask" }, 20));
-    await slow.driven.pass(999);
-    await quick.driven.pass(20);
+  it("times out after one second by default, or after the given timeout", async () => {
+    const slow = runAttempt((node) => node.rpc("n2", { type: "ask" }));
+    const quick = runAttempt((node) => node.rpc("n2", { type: "ask" }, 20));
+    await slow.harness.advance(999);
+    await quick.harness.advance(20);
     expect(slow.outcomes).toEqual([]);
-    const text = "ask to n2: no answer within 20 ms";
+    const text = "ask to n2: no response within 20 ms";
     expect(quick.outcomes).toEqual([{ code: 0, text }]);
-    await slow.driven.pass(1);
+    await slow.harness.advance(1);
     expect(slow.outcomes).toMatchObject([{ code: 0 }]);
-    slow.driven.hear({ type: "ask_ok", in_reply_to: 1 }, "n2");
+    slow.harness.receive({ type: "ask_ok", in_reply_to: 1 }, "n2");
     await turn();
     expect(slow.outcomes).toHaveLength(1);
   });
 
-  it("numbers its requests anew in each life, from somewhere else", () => {
-    const ids = [0.1, 0.2].map((luck) => {
-      const driven = readyNode(
+  it("starts request IDs at a random offset in each generation", () => {
+    const ids = [0.1, 0.2].map((random) => {
+      const harness = readyNode(
         (node) => node.on("go", () => void node.rpc("n2", { type: "ask" })),
-        { luck },
+        { random },
       );
-      driven.hear({ type: "go" });
-      driven.hear({ type: "go" });
-      return driven.bodies().map(({ msg_id: id }) => id);
+      harness.receive({ type: "go" });
+      harness.receive({ type: "go" });
+      return harness.bodies().map(({ msg_id: id }) => id);
     });
     expect(ids).toEqual([
       [100_001, 100_002],
@@ -100,23 +100,23 @@ describe("rpc", () => {
     ]);
   });
 
-  it("answers for the handler that lets its failure through", async () => {
-    const driven = readyNode((node) =>
+  it("turns an RPC failure that a handler does not catch into an error response", async () => {
+    const harness = readyNode((node) =>
       node.on("x", async () => {
         await node.rpc("n2", { type: "ask" });
         return { type: "x_ok" };
       }),
     );
-    driven.hear({ type: "x", msg_id: 7 });
-    driven.sent.length = 0;
-    await driven.pass(1000);
-    expect(driven.bodies()).toMatchObject([{ type: "error", code: 0, in_reply_to: 7 }]);
-    expect(driven.broken).toEqual([]);
+    harness.receive({ type: "x", msg_id: 7 });
+    harness.sent.length = 0;
+    await harness.advance(1000);
+    expect(harness.bodies()).toMatchObject([{ type: "error", code: 0, in_reply_to: 7 }]);
+    expect(harness.errors).toEqual([]);
   });
 });
 
-describe("a key-value store", () => {
-  it("reads, and knows what stands for a missing value", async () => {
+describe("kv", () => {
+  it("read returns the value, or the fallback for a missing key", async () => {
     expect(await outcomeOf((kv) => kv.read("k"), { type: "read_ok", value: [1] })).toEqual([
       { type: "read", key: "k", msg_id: 1 },
       { value: [1] },
@@ -131,25 +131,25 @@ describe("a key-value store", () => {
     expect((await outcomeOf((kv) => kv.read("k", 0), down))[1]).toMatchObject({ code: 11 });
   });
 
-  it("writes", async () => {
+  it("write sends the key and value", async () => {
     expect(await outcomeOf((kv) => kv.write(1, "v"), { type: "write_ok" })).toEqual([
       { type: "write", key: 1, value: "v", msg_id: 1 },
       { value: undefined },
     ]);
   });
 
-  it("compares and sets", async () => {
-    const [asked, outcome] = await outcomeOf(
+  it("compareAndSet returns false on a mismatch or missing key and rejects on a timeout", async () => {
+    const [request, outcome] = await outcomeOf(
       (kv) => kv.compareAndSet("k", 1, 2, { create: true }),
       {
         type: "cas_ok",
       },
     );
-    expect(asked).toMatchObject({ type: "cas", from: 1, to: 2, create_if_not_exists: true });
+    expect(request).toMatchObject({ type: "cas", from: 1, to: 2, create_if_not_exists: true });
     expect(outcome).toEqual({ value: true });
     for (const code of [20, 22]) {
-      const answer = { type: "error", code };
-      expect((await outcomeOf((kv) => kv.compareAndSet("k", 1, 2), answer))[1]).toEqual({
+      const response = { type: "error", code };
+      expect((await outcomeOf((kv) => kv.compareAndSet("k", 1, 2), response))[1]).toEqual({
         value: false,
       });
     }
@@ -161,13 +161,13 @@ describe("a key-value store", () => {
 });
 
 describe("timestamp", () => {
-  it("is what lin-tso says, as long as that is a number", async () => {
+  it("returns the lin-tso timestamp and rejects a non-numeric one", async () => {
     for (const [ts, outcome] of [
       [7, { value: 7 }],
-      ["7", { code: 13, text: 'lin-tso must answer with a number: got "7"' }],
+      ["7", { code: 13, text: 'lin-tso timestamp must be a number, got "7"' }],
     ] as const) {
-      const { driven, outcomes } = trying((node) => node.timestamp());
-      driven.hear({ type: "ts_ok", ts, in_reply_to: 1 }, "lin-tso");
+      const { harness, outcomes } = runAttempt((node) => node.timestamp());
+      harness.receive({ type: "ts_ok", ts, in_reply_to: 1 }, "lin-tso");
       await turn();
       expect(outcomes).toEqual([outcome]);
     }
@@ -175,7 +175,7 @@ describe("timestamp", () => {
 });
 
 describe("errors", () => {
-  it("need no import to be made and known", () => {
+  it("creates and recognizes RPC errors through the node object", () => {
     const { node } = readyNode(() => {});
     const error = node.error("txn-conflict", "again");
     expect([error.code, error.message, error.definite]).toEqual([30, "again", true]);
@@ -186,7 +186,7 @@ describe("errors", () => {
     expect([node.isError(new Error("x")), node.isError("txn-conflict")]).toEqual([false, false]);
   });
 
-  it("are known when they come from another copy of the class", () => {
+  it("recognizes an RpcError from another copy of the module", () => {
     const { node } = readyNode(() => {});
     const foreign = Object.assign(new Error("x"), { name: "RpcError", code: 14 });
     expect(node.isError(foreign, "abort")).toBe(true);

@@ -1,10 +1,10 @@
 /**
- * Inputs of a slow robot: in order, each in its time, and never more than there is room for.
+ * Tests the ordering, timing and capacity of a slow robot's input queue.
  *
  * @module
  */
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { SlowInputs, throughInputs } from "../../../robots/process/input_delay.ts";
+import { SlowInputs, withInputDelay } from "../../../robots/process/input_delay.ts";
 import { robotId } from "../../../robots/engine/ids.ts";
 import type { Transport, TransportHandlers } from "../../../robots/transport/transport.ts";
 
@@ -12,108 +12,108 @@ beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
 function fixture(slowMs: number, waitingMax = 100) {
-  const state = { slowMs, asked: 0, overflowed: 0, handled: [] as number[] };
+  const state = { slowMs, delayCalls: 0, overflowed: 0, handled: [] as number[] };
   const inputs = new SlowInputs({
     slowMs: () => {
-      state.asked += 1;
+      state.delayCalls += 1;
       return state.slowMs;
     },
     waitingMax,
-    overflowed: () => (state.overflowed += 1),
+    onOverflow: () => (state.overflowed += 1),
   });
-  const take = (...numbers: number[]): void => {
-    for (const number of numbers) inputs.take(() => state.handled.push(number));
+  const enqueue = (...numbers: number[]): void => {
+    for (const number of numbers) inputs.enqueue(() => state.handled.push(number));
   };
-  return { state, inputs, take };
+  return { state, inputs, take: enqueue };
 }
 
-test("who is not slow handles all at once", () => {
-  const { state, take, inputs } = fixture(0);
-  take(1, 2);
+test("handles inputs synchronously when the delay is zero", () => {
+  const { state, take: enqueue, inputs } = fixture(0);
+  enqueue(1, 2);
   expect(state.handled).toEqual([1, 2]);
   expect(inputs.waiting).toBe(0);
   expect(vi.getTimerCount()).toBe(0);
 });
 
-test("each input takes its time after those before it, and is asked for once", () => {
-  const { state, take } = fixture(10);
-  take(1, 2, 3);
+test("delays inputs sequentially and computes each delay once", () => {
+  const { state, take: enqueue } = fixture(10);
+  enqueue(1, 2, 3);
   vi.advanceTimersByTime(9);
   expect(state.handled).toEqual([]);
   vi.advanceTimersByTime(11);
   expect(state.handled).toEqual([1, 2]);
-  take(4);
+  enqueue(4);
   vi.advanceTimersByTime(20);
   expect(state.handled).toEqual([1, 2, 3, 4]);
-  expect(state.asked).toBe(4);
+  expect(state.delayCalls).toBe(4);
 });
 
-test("who comes while others wait does not overtake them when the slowness ends", () => {
-  const { state, take } = fixture(10);
-  take(1, 2);
+test("preserves order when the delay drops to zero with inputs still queued", () => {
+  const { state, take: enqueue } = fixture(10);
+  enqueue(1, 2);
   state.slowMs = 0;
-  take(3);
+  enqueue(3);
   expect(state.handled).toEqual([]);
   vi.advanceTimersByTime(10);
   expect(state.handled).toEqual([1, 2, 3]);
-  take(4);
+  enqueue(4);
   expect(state.handled).toEqual([1, 2, 3, 4]);
 });
 
-test("what finds no room is lost and counted", () => {
-  const { state, take } = fixture(10, 2);
-  take(1, 2, 3, 4);
+test("drops and counts inputs when the queue is full", () => {
+  const { state, take: enqueue } = fixture(10, 2);
+  enqueue(1, 2, 3, 4);
   vi.advanceTimersByTime(100);
   expect(state.handled).toEqual([1, 2]);
   expect(state.overflowed).toBe(2);
 });
 
-test("in a hurry all that wait are handled in order", () => {
-  const { state, take, inputs } = fixture(10);
-  take(1, 2, 3);
-  inputs.hurry();
+test("flush() handles all queued inputs in order", () => {
+  const { state, take: enqueue, inputs } = fixture(10);
+  enqueue(1, 2, 3);
+  inputs.flush();
   expect(state.handled).toEqual([1, 2, 3]);
   expect(vi.getTimerCount()).toBe(0);
 });
 
-test("nothing is handled after the end", () => {
-  const { state, take, inputs } = fixture(10);
-  take(1, 2);
+test("handles no inputs after close()", () => {
+  const { state, take: enqueue, inputs } = fixture(10);
+  enqueue(1, 2);
   inputs.close();
-  take(3);
-  inputs.hurry();
+  enqueue(3);
+  inputs.flush();
   vi.advanceTimersByTime(100);
   expect(state.handled).toEqual([]);
 });
 
-test("the messages of a transport go through, and everything else goes by", async () => {
+test("withInputDelay() delays incoming messages and forwards all other calls", async () => {
   const { inputs } = fixture(10);
   let handlers: TransportHandlers | undefined;
   const called: string[] = [];
-  const note = (name: string) => async (): Promise<void> => void called.push(name);
+  const recordCall = (name: string) => async (): Promise<void> => void called.push(name);
   const inner: Transport = {
     self: robotId("a"),
     start: async (given) => void (handlers = given),
-    send: note("send"),
-    forget: note("forget"),
-    close: note("close"),
+    send: recordCall("send"),
+    discard: recordCall("discard"),
+    close: recordCall("close"),
   };
-  const slow = throughInputs(inner, inputs);
-  const heard: string[] = [];
+  const slow = withInputDelay(inner, inputs);
+  const received: string[] = [];
   await slow.start({
-    message: (_, source) => heard.push(source),
-    malformed: (_, reason) => heard.push(reason),
-    lost: (to) => heard.push(to),
+    message: (_, source) => received.push(source),
+    malformed: (_, reason) => received.push(reason),
+    lost: (to) => received.push(to),
   });
   handlers!.message(new Uint8Array(), "1-0");
   handlers!.malformed(new Uint8Array(), "no message", "1-1");
   handlers!.lost(robotId("b"), 1, "unreachable");
-  expect(heard).toEqual(["no message", "b"]);
+  expect(received).toEqual(["no message", "b"]);
   vi.advanceTimersByTime(10);
-  expect(heard).toEqual(["no message", "b", "1-0"]);
+  expect(received).toEqual(["no message", "b", "1-0"]);
   await slow.send(robotId("b"), new Uint8Array());
-  await slow.forget("1-0");
+  await slow.discard("1-0");
   await slow.close();
-  expect(called).toEqual(["send", "forget", "close"]);
+  expect(called).toEqual(["send", "discard", "close"]);
   expect(slow.self).toBe("a");
 });

@@ -4,12 +4,12 @@ import { isRunName, runKeys, type RunName } from "../../../robots/redis/keys.ts"
 import { robotId } from "../../../robots/engine/ids.ts";
 
 describe("isRunName", () => {
-  it.each(["a", "0", "run-1.b_C", "x".repeat(64)])("takes %s", (name) => {
+  it.each(["a", "0", "run-1.b_C", "x".repeat(64)])("accepts %s", (name) => {
     expect(isRunName(name)).toBe(true);
   });
 
   it.each(["", "-a", ".a", "_a", "a b", "a:b", "a{b}", "a*", "a\n", "ä", "x".repeat(65)])(
-    "refuses %j",
+    "rejects %j",
     (name) => {
       expect(isRunName(name)).toBe(false);
     },
@@ -22,23 +22,23 @@ describe("runKeys", () => {
   const names = Object.values(keys).filter((name) => typeof name === "string");
   const ofRobot = [keys.inbox(robot), keys.lease(robot)];
 
-  it("begins every key of its own with the run's prefix", () => {
+  it("starts every non-BullMQ key with the run prefix", () => {
     for (const key of [...names.filter((name) => name !== keys.bull), ...ofRobot]) {
       expect(key.startsWith("hearsay:demo:")).toBe(true);
     }
     expect(keys.bull).toBe("{hearsay:demo}");
   });
 
-  it("never gives two things one key", () => {
+  it("generates distinct keys", () => {
     const all = [...names, ...ofRobot, keys.inbox(robotId("r2")), keys.lease(robotId("r2"))];
     expect(new Set(all).size).toBe(all.length);
   });
 
-  it("keeps the keys of one robot in one slot of a cluster", () => {
+  it("gives all keys of a robot the same cluster hash tag", () => {
     for (const key of ofRobot) expect(/\{(.*?)\}/.exec(key)?.[1]).toBe("r1");
   });
 
-  it("keeps runs apart whose names begin alike", () => {
+  it("separates runs whose names share a prefix", () => {
     const other = runKeys("demo2" as RunName);
     expect(other.inbox(robot).startsWith(keys.prefix)).toBe(false);
   });

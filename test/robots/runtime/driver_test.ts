@@ -1,6 +1,5 @@
 /**
- * The driver, over a network in memory: what comes in reaches the robot, what the robot wants is
- * done, and what must not be believed ends where it should.
+ * Tests the driver over an in-memory network: message delivery, effects and invalid input.
  *
  * @module
  */
@@ -28,13 +27,13 @@ import {
   type Transport,
   type TransportHandlers,
 } from "../../../robots/transport/transport.ts";
-import { received, sends, ticked } from "../../support/effects.ts";
+import { runReceive, sends, runTick } from "../../support/effects.ts";
 
 const WORDS = 30;
 const QUIET_MS = 100;
 const codec = secretCodec(WORDS);
 
-/** A network whose deliveries happen when the test says so. */
+/** A network with manually triggered delivery. */
 class World {
   readonly #due: (() => void)[] = [];
   readonly network: MemoryNetwork;
@@ -44,16 +43,16 @@ class World {
     this.network = new MemoryNetwork({ inboxMax, schedule: (fn) => void this.#due.push(fn) });
   }
 
-  /** Delivers until nothing is on its way. */
+  /** Delivers messages until none is in flight. */
   settle(): void {
     for (let turn = 0; this.#due.length > 0; turn++) {
-      if (turn > 10_000) throw new Error("messages without end");
+      if (turn > 10_000) throw new Error("the network did not settle");
       this.#due.shift()!();
     }
   }
 }
 
-interface Station {
+interface TestRobot {
   readonly id: RobotId;
   readonly driver: Driver<SecretSummary, SecretUpdate>;
   readonly replica: SecretReplica;
@@ -66,7 +65,7 @@ interface Station {
   done: number;
 }
 
-interface StationOptions {
+interface TestRobotOptions {
   readonly words?: Iterable<number>;
   readonly peers?: readonly string[];
   readonly exchange?: Exchange;
@@ -74,7 +73,11 @@ interface StationOptions {
   readonly transport?: Transport;
 }
 
-async function station(world: World, name: string, options: StationOptions = {}): Promise<Station> {
+async function startRobot(
+  world: World,
+  name: string,
+  options: TestRobotOptions = {},
+): Promise<TestRobot> {
   const id = robotId(name);
   const replica = new SecretReplica(id, WORDS);
   replica.merge(updateOf(options.words ?? []), { from: id, generation: 0, seq: 0 });
@@ -91,12 +94,13 @@ async function station(world: World, name: string, options: StationOptions = {})
     now: () => world.nowMs,
     random: seededRandom(name),
     events,
-    quarantine: (evidence, reason, source) => it.quarantined.push({ evidence, reason, source }),
-    done: () => (it.done += 1),
-    panic: (violation, evidence, source) => it.panics.push({ violation, evidence, source }),
-    failed: (error) => it.failures.push(error),
+    quarantine: (evidence, reason, source) =>
+      fixture.quarantined.push({ evidence, reason, source }),
+    done: () => (fixture.done += 1),
+    panic: (violation, evidence, source) => fixture.panics.push({ violation, evidence, source }),
+    failed: (error) => fixture.failures.push(error),
   });
-  const it: Station = {
+  const fixture: TestRobot = {
     id,
     driver,
     replica,
@@ -109,7 +113,7 @@ async function station(world: World, name: string, options: StationOptions = {})
     done: 0,
   };
   await driver.start();
-  return it;
+  return fixture;
 }
 
 function updateOf(indexes: Iterable<number>): SecretUpdate {
@@ -120,7 +124,7 @@ function sum(numbers: readonly (number | null | undefined)[]): number {
   return numbers.reduce<number>((a, b) => a + (b ?? 0), 0);
 }
 
-/** Everything that a station has reported of one kind. */
+/** Sums the events of one kind. */
 function total(events: ReturnType<EventBuffer["drain"]>, kind: EventKind) {
   const reports = events.filter((event) => event.kind === kind);
   return {
@@ -130,7 +134,7 @@ function total(events: ReturnType<EventBuffer["drain"]>, kind: EventKind) {
   };
 }
 
-/** A message of r9, who is nobody. */
+/** Encodes a message from r9, which is not a peer. */
 function forged(update: SecretUpdate, seq = 1): Uint8Array {
   const message: Message<SecretSummary, SecretUpdate> = {
     from: robotId("r9"),
@@ -151,32 +155,32 @@ const SECRET = updateOf(Array(WORDS).keys())
   .join("");
 
 for (const exchange of ["push-pull", "push", "pull"] as const) {
-  test(`three robots learn the whole secret by ${exchange}, and each is done once`, async () => {
+  test(`three robots converge on the secret with ${exchange}, and each calls done once`, async () => {
     const world = new World();
-    const stations = await Promise.all(
+    const robots = await Promise.all(
       NAMES.map((name, i) => {
         const words = [...Array(WORDS).keys()].filter((index) => index % 3 === i);
-        return station(world, name, { words, peers: NAMES, exchange });
+        return startRobot(world, name, { words, peers: NAMES, exchange });
       }),
     );
-    for (let ticks = 0; stations.some(({ done }) => done === 0); ticks++) {
+    for (let ticks = 0; robots.some(({ done }) => done === 0); ticks++) {
       expect(ticks, "ticks").toBeLessThan(100);
-      for (const { driver } of stations) driver.tick();
+      for (const { driver } of robots) driver.tick();
       world.settle();
       world.nowMs += 20;
     }
-    for (let more = 0; more < 10; more++) for (const { driver } of stations) driver.tick();
+    for (let more = 0; more < 10; more++) for (const { driver } of robots) driver.tick();
     world.settle();
-    for (const { replica, done, failures, quarantined } of stations) {
+    for (const { replica, done, failures, quarantined } of robots) {
       expect(Buffer.from(replica.read()).toString()).toBe(SECRET);
       expect({ done, failures, quarantined }).toEqual({ done: 1, failures: [], quarantined: [] });
     }
   });
 }
 
-test("is not done before the quiet period is over", async () => {
+test("does not call done before the quiet period ends", async () => {
   const world = new World();
-  const a = await station(world, "a", { words: Array(WORDS).keys() });
+  const a = await startRobot(world, "a", { words: Array(WORDS).keys() });
   world.nowMs = QUIET_MS - 1;
   a.driver.tick();
   expect(a.done).toBe(0);
@@ -185,16 +189,16 @@ test("is not done before the quiet period is over", async () => {
   expect(a.done).toBe(1);
 });
 
-test("what all have sent is what all have received, updates counted too", async () => {
+test("reports equal totals of sent and received messages and updates", async () => {
   const world = new World();
-  const stations = await Promise.all(
-    NAMES.map((name, i) => station(world, name, { words: [i, 10 + i], peers: NAMES })),
+  const robots = await Promise.all(
+    NAMES.map((name, i) => startRobot(world, name, { words: [i, 10 + i], peers: NAMES })),
   );
   for (let ticks = 0; ticks < 20; ticks++) {
-    for (const { driver } of stations) driver.tick();
+    for (const { driver } of robots) driver.tick();
     world.settle();
   }
-  const events = stations.flatMap((it) => it.events.drain());
+  const events = robots.flatMap((fixture) => fixture.events.drain());
   const sent = total(events, "sent");
   expect(sent).toEqual(total(events, "received"));
   expect(sent.count).toBeGreaterThan(60);
@@ -205,18 +209,18 @@ test("what all have sent is what all have received, updates counted too", async 
   expect(total(events, "lost").count).toBe(0);
 });
 
-test("reports its progress with what it has learned", async () => {
+test("includes progress in merged events", async () => {
   const world = new World();
-  const a = await station(world, "a", { words: [0] });
+  const a = await startRobot(world, "a", { words: [0] });
   await world.network.transport(robotId("r9")).send(a.id, forged(updateOf([1, 2])));
   world.settle();
   const merged = a.events.drain().find(({ kind }) => kind === "merged");
   expect(merged).toMatchObject({ count: 2, known: 3, total: WORDS, peers: ["r9"] });
 });
 
-test("what does not decode goes to quarantine with its bytes, and the robot lives on", async () => {
+test("quarantines undecodable bytes and keeps running", async () => {
   const world = new World();
-  const a = await station(world, "a");
+  const a = await startRobot(world, "a");
   const outside = world.network.transport(robotId("r9"));
   const garbage = [Buffer.from("garbage"), forged(updateOf([1])).slice(0, -1), Buffer.alloc(0)];
   for (const bytes of garbage) await outside.send(a.id, bytes);
@@ -234,22 +238,22 @@ test("what does not decode goes to quarantine with its bytes, and the robot live
   expect(a.panics).toEqual([]);
 });
 
-test("what the transport calls malformed goes to quarantine as it is", async () => {
+test("quarantines input that the transport reports as malformed", async () => {
   const world = new World();
   const { transport, handlers } = spy();
-  const a = await station(world, "a", { transport });
+  const a = await startRobot(world, "a", { transport });
   handlers().malformed(Buffer.from("evidence"), "no body", "1-0");
   expect(a.quarantined).toEqual([
     { evidence: Buffer.from("evidence"), reason: "no body", source: "1-0" },
   ]);
 });
 
-test("a contradiction ends the driver once and for all: nothing is processed after it", async () => {
+test("stops permanently after an invariant violation", async () => {
   const world = new World();
-  const a = await station(world, "a", { words: [0], peers: ["b"] });
-  await station(world, "b");
+  const a = await startRobot(world, "a", { words: [0], peers: ["b"] });
+  await startRobot(world, "b");
   const outside = world.network.transport(robotId("r9"));
-  const poison = forged([{ index: 0, value: Buffer.from("a lie") }], 7);
+  const poison = forged([{ index: 0, value: Buffer.from("conflicting value") }], 7);
   for (const bytes of [poison, forged(updateOf([1]), 8), poison, Buffer.from("garbage")]) {
     await outside.send(a.id, bytes);
   }
@@ -270,10 +274,10 @@ test("a contradiction ends the driver once and for all: nothing is processed aft
   expect(a.done).toBe(0);
 });
 
-test("refused messages are rejected, other losses lost, each with its number and reason", async () => {
+test("reports inbox-full as rejected and other losses as lost, with count and reason", async () => {
   const world = new World();
   const { transport, handlers } = spy();
-  const a = await station(world, "a", { transport });
+  const a = await startRobot(world, "a", { transport });
   handlers().lost(robotId("b"), 3, "inbox-full");
   handlers().lost(robotId("c"), 2, "unreachable");
   handlers().lost(robotId("c"), 4, "outbox-full");
@@ -284,10 +288,10 @@ test("refused messages are rejected, other losses lost, each with its number and
   ]);
 });
 
-test("labels every message with its id and what it carries", async () => {
+test("labels every message with its ID and payload kind", async () => {
   const world = new World();
   const { transport, labels } = spy();
-  const a = await station(world, "a", { transport, peers: ["b"] });
+  const a = await startRobot(world, "a", { transport, peers: ["b"] });
   a.driver.tick();
   a.driver.tick();
   expect(labels).toEqual([
@@ -296,10 +300,10 @@ test("labels every message with its id and what it carries", async () => {
   ]);
 });
 
-test("each message of a tick to many is bytes of its own", async () => {
+test("encodes a separate buffer for each peer in a tick", async () => {
   const world = new World();
   const { transport, sent } = spy();
-  const a = await station(world, "a", { transport, peers: ["b", "c", "d"], fanout: 3 });
+  const a = await startRobot(world, "a", { transport, peers: ["b", "c", "d"], fanout: 3 });
   a.driver.tick();
   const decoded = sent.map((bytes) => decodeMessage(bytes, codec));
   expect(decoded.map((each) => each.ok && messageId(each.message))).toEqual([
@@ -309,21 +313,21 @@ test("each message of a tick to many is bytes of its own", async () => {
   ]);
 });
 
-test("hears of a medium that failed for good", async () => {
+test("calls failed when the transport rejects a send", async () => {
   const world = new World();
-  const broken = new Error("broken for good");
+  const broken = new Error("permanent failure");
   const { transport } = spy(() => Promise.reject(broken));
-  const a = await station(world, "a", { transport, peers: ["b"] });
+  const a = await startRobot(world, "a", { transport, peers: ["b"] });
   a.driver.tick();
   await Promise.resolve();
   expect(a.failures).toEqual([broken]);
 });
 
-test("after stop it neither receives nor ticks, and sends that fail then are no failure", async () => {
+test("ignores messages, ticks and send failures after stop", async () => {
   const world = new World();
   const late = Promise.withResolvers<void>();
   const { transport, handlers, labels } = spy(() => late.promise);
-  const a = await station(world, "a", { transport, peers: ["b"] });
+  const a = await startRobot(world, "a", { transport, peers: ["b"] });
   a.driver.tick();
   await a.driver.stop();
   late.reject(new Error("closed"));
@@ -337,45 +341,45 @@ test("after stop it neither receives nor ticks, and sends that fail then are no 
   expect(total(a.events.drain(), "ticked").count).toBe(1);
 });
 
-test("an answer with a summary and an update is no larger than a message may be", () => {
+test("keeps a response with a summary and an update within the message size limit", () => {
   for (const [words, bytes] of [
     [1000, 4096],
     [200_000, 6],
   ] as const) {
-    expect(largestAnswer(words, bytes), `${words} words`).toBeLessThanOrEqual(MESSAGE_BYTES_MAX);
+    expect(largestResponse(words, bytes), `${words} words`).toBeLessThanOrEqual(MESSAGE_BYTES_MAX);
   }
 });
 
-test("nor is it for a secret of the most words", () => {
-  expect(largestAnswer(WORDS_MAX, 16)).toBeLessThanOrEqual(MESSAGE_BYTES_MAX);
+test("keeps a response within the size limit for a secret of WORDS_MAX words", () => {
+  expect(largestResponse(WORDS_MAX, 16)).toBeLessThanOrEqual(MESSAGE_BYTES_MAX);
 });
 
-/** Bytes of the answer of a robot that holds every other word to one that holds the rest. */
-function largestAnswer(words: number, bytes: number): number {
+/** Returns the encoded size of a response between two robots that hold alternating words. */
+function largestResponse(words: number, bytes: number): number {
   const value = new Uint8Array(bytes);
-  const [asking, asked] = [0, 1].map((parity) => {
+  const [requester, responder] = [0, 1].map((parity) => {
     const id = robotId(`r${parity}`);
     const replica = new SecretReplica(id, words);
     const share = Array.from({ length: words / 2 }, (_, i) => ({ index: 2 * i + parity, value }));
     replica.merge(share, { from: id, generation: 0, seq: 0 });
     return new Robot({ id, generation: 1, replica, quietMs: 0, nowMs: 0 });
   });
-  const roster = new Roster([asking!.id, asked!.id]);
-  for (const robot of [asking!, asked!]) robot.setPeers(roster);
-  const [question] = sends(ticked(asking!, 0, () => 0));
-  const [answer] = sends(received(asked!, question!, 0));
-  return encodeMessage(answer!, secretCodec(words)).length;
+  const roster = new Roster([requester!.id, responder!.id]);
+  for (const robot of [requester!, responder!]) robot.setPeers(roster);
+  const [request] = sends(runTick(requester!, 0, () => 0));
+  const [response] = sends(runReceive(responder!, request!, 0));
+  return encodeMessage(response!, secretCodec(words)).length;
 }
 
-/** A transport that shows what the driver does with it. */
+/** Creates a transport that records the driver's calls. */
 function spy(send: () => Promise<void> = () => Promise.resolve()) {
-  let given: TransportHandlers | undefined;
+  let registered: TransportHandlers | undefined;
   const labels: unknown[] = [];
   const sent: Uint8Array[] = [];
   const transport: Transport = {
     self: robotId("a"),
     start(handlers) {
-      given = handlers;
+      registered = handlers;
       return Promise.resolve();
     },
     send(_to, bytes, options) {
@@ -383,8 +387,8 @@ function spy(send: () => Promise<void> = () => Promise.resolve()) {
       labels.push(options?.label);
       return send();
     },
-    forget: () => Promise.resolve(),
+    discard: () => Promise.resolve(),
     close: () => Promise.resolve(),
   };
-  return { transport, labels, sent, handlers: () => given! };
+  return { transport, labels, sent, handlers: () => registered! };
 }

@@ -1,5 +1,5 @@
 /**
- * Envelopes: what was sent comes back; anything else is refused, and nothing that arrives can throw.
+ * Tests that envelopes round-trip and that invalid input is rejected without throwing.
  *
  * @module
  */
@@ -50,7 +50,7 @@ const messages: fc.Arbitrary<SecretMessage> = fc.record({
   update: fc.option(updates, { nil: undefined }),
 });
 
-/** In a form that can be compared. */
+/** Converts a message to plain data for comparison. */
 function plain({ summary, update, ...rest }: SecretMessage): unknown {
   return {
     ...rest,
@@ -63,8 +63,8 @@ function encode(message: SecretMessage): Buffer {
   return Buffer.from(encodeMessage(message, codec));
 }
 
-/** Bytes with a checksum that holds. */
-function sealed(body: Uint8Array): Buffer {
+/** Appends a valid checksum. */
+function withChecksum(body: Uint8Array): Buffer {
   const checksum = Buffer.alloc(CHECKSUM_BYTES);
   checksum[0] = (15 << 3) | 5;
   checksum.writeUInt32LE(crc32(body), 1);
@@ -82,7 +82,7 @@ const sample: SecretMessage = {
   update: [{ index: 5, value: Buffer.from("hello ") }],
 };
 
-test("every combination of summary, update and flags comes back as it was", () => {
+test("round-trips every combination of summary, update and flags", () => {
   fc.assert(
     fc.property(messages, (message) => {
       const decoded = decodeMessage(encode(message), codec);
@@ -91,20 +91,20 @@ test("every combination of summary, update and flags comes back as it was", () =
   );
 });
 
-test("any single flipped bit is refused", () => {
+test("rejects a message with any single bit flipped", () => {
   for (const message of fc.sample(messages, { numRuns: 10, seed: 1 })) {
     const bytes = encode(message);
     for (let bit = 0; bit < bytes.length * 8; bit++) {
-      const damaged = Buffer.from(bytes);
-      damaged[bit >>> 3]! ^= 1 << (bit & 7);
-      expect(decodeMessage(damaged, codec).ok, `bit ${bit} of ${bytes.toString("hex")}`).toBe(
+      const corrupted = Buffer.from(bytes);
+      corrupted[bit >>> 3]! ^= 1 << (bit & 7);
+      expect(decodeMessage(corrupted, codec).ok, `bit ${bit} of ${bytes.toString("hex")}`).toBe(
         false,
       );
     }
   }
 });
 
-test("any truncation is refused, at both ends", () => {
+test("rejects a message truncated at either end", () => {
   for (const message of fc.sample(messages, { numRuns: 30, seed: 2 })) {
     const bytes = encode(message);
     for (let cut = 1; cut <= bytes.length; cut++) {
@@ -114,7 +114,7 @@ test("any truncation is refused, at both ends", () => {
   }
 });
 
-test("any extension is refused, at both ends", () => {
+test("rejects a message with extra bytes at either end", () => {
   fc.assert(
     fc.property(messages, fc.uint8Array({ minLength: 1, maxLength: 20 }), (message, more) => {
       const bytes = encode(message);
@@ -125,12 +125,12 @@ test("any extension is refused, at both ends", () => {
   );
 });
 
-test("a message twice in a row is refused", () => {
+test("rejects two concatenated messages", () => {
   const bytes = encode(sample);
   expect(decodeMessage(Buffer.concat([bytes, bytes]), codec).ok).toBe(false);
 });
 
-test("a foreign decoder reads it, and its checksum is the CRC-32 of every byte before it", () => {
+test("encodes standard protobuf that ends with a CRC-32 of the preceding bytes", () => {
   fc.assert(
     fc.property(messages, (message) => {
       const bytes = encode(message);
@@ -146,23 +146,23 @@ test("a foreign decoder reads it, and its checksum is the CRC-32 of every byte b
   );
 });
 
-test("has the bytes that Python's zlib.crc32 and the protobuf specification give", () => {
+test("matches reference bytes from the protobuf specification and Python's zlib.crc32", () => {
   const message = { ...sample, summary: undefined, update: undefined };
   expect(encode(message).toString("hex")).toBe("0a02723110021803200428017d015518cc");
 });
 
-/** The body of an envelope with these fields. */
+/** Encodes an envelope with `fields` and no checksum. */
 function envelopeWith(fields: object): Uint8Array {
   return Envelope.encode({ from: "r1", generation: 1, seq: 1, lamport: 1, ...fields }).finish();
 }
 
-/** What is wrong with a body whose checksum holds. */
+/** Returns the decoding error for `body` with a valid checksum appended. */
 function problemOf(body: Uint8Array): string | undefined {
-  const decoded = decodeMessage(sealed(body), codec);
+  const decoded = decodeMessage(withChecksum(body), codec);
   return decoded.ok ? undefined : decoded.problem;
 }
 
-test("says what is wrong with a message that a robot could not have sent", () => {
+test("reports an invalid sender, summary, update or envelope", () => {
   expect(problemOf(envelopeWith({}))).toBeUndefined();
   for (const from of ["", "-b", "r 1", "x".repeat(65), "r1\n", "__proto__ "]) {
     expect(problemOf(envelopeWith({ from })), `sender ${from}`).toBe("no valid sender");
@@ -176,29 +176,29 @@ test("says what is wrong with a message that a robot could not have sent", () =>
   expect(problemOf(envelopeWith({ summary: other }))).toBe("the summary does not decode");
 });
 
-test("refuses more bytes than a message may have, before it looks at them", () => {
+test("rejects an oversized message before parsing it", () => {
   const padding = Buffer.alloc(MESSAGE_BYTES_MAX);
-  const decoded = decodeMessage(sealed(padding), codec);
+  const decoded = decodeMessage(withChecksum(padding), codec);
   expect(decoded).toEqual({ ok: false, problem: `more than ${MESSAGE_BYTES_MAX} bytes` });
 });
 
-test("bytes made up never throw, with or without a checksum that holds", () => {
+test("never throws on random bytes, with or without a valid checksum", () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => {
       expect(decodeMessage(bytes, codec).ok).toBe(false);
-      const decoded = decodeMessage(sealed(bytes), codec);
+      const decoded = decodeMessage(withChecksum(bytes), codec);
       expect(typeof decoded.ok).toBe("boolean");
     }),
     { numRuns: 2000 },
   );
 });
 
-test("a message changed anywhere under a checksum that holds never throws", () => {
+test("never throws on a mutated message with a valid checksum", () => {
   fc.assert(
     fc.property(messages, fc.array(fc.tuple(fc.nat(), fc.nat(255))), (message, changes) => {
       const body = encode(message).subarray(0, -CHECKSUM_BYTES);
       for (const [at, value] of changes) body[at % body.length] = value;
-      const decoded = decodeMessage(sealed(body), codec);
+      const decoded = decodeMessage(withChecksum(body), codec);
       expect(typeof decoded.ok).toBe("boolean");
     }),
     { numRuns: 1000 },
@@ -211,12 +211,12 @@ test.each([
   ["nested groups", Buffer.alloc(130_000, 0x0b)],
   ["unknown fields", repeated([0xa0, 0x06, 0x01], 130_000)],
   ["empty summaries", repeated([0x3a, 0x00], 130_000)],
-  ["lengths beyond the end", repeated([0x42, 0xff, 0xff, 0xff, 0xff, 0x0f], 130_000)],
-  ["endless varints", Buffer.alloc(130_000, 0xff)],
-])("%s as large as a message may be are refused or read soon", (_name, body) => {
-  const bytes = sealed(body);
+  ["out-of-bounds lengths", repeated([0x42, 0xff, 0xff, 0xff, 0xff, 0x0f], 130_000)],
+  ["unterminated varints", Buffer.alloc(130_000, 0xff)],
+])("processes adversarial input in under a second: %s", (_name, body) => {
+  const bytes = withChecksum(body);
   expect(bytes.length).toBeLessThanOrEqual(MESSAGE_BYTES_MAX);
-  // The quickest of a few. Time that grows faster than the message would be ten seconds and more.
+  // Take the fastest of five runs. Superlinear decoding would take ten seconds or more.
   const timesMs = Array.from({ length: 5 }, () => {
     const beforeMs = performance.now();
     decodeMessage(bytes, codec);
@@ -225,13 +225,13 @@ test.each([
   expect(Math.min(...timesMs)).toBeLessThan(1000);
 });
 
-test("names what a message carries", () => {
+test("kindOf identifies summaries, updates and messages with both", () => {
   expect(kindOf({ ...sample, update: undefined })).toBe("summary");
   expect(kindOf({ ...sample, summary: undefined })).toBe("update");
   expect(kindOf(sample)).toBe("summary+update");
 });
 
-/** `unit` again and again, in at most `bytesMax` bytes. */
+/** Repeats `unit` to fill at most `bytesMax` bytes. */
 function repeated(unit: readonly number[], bytesMax: number): Buffer {
   const times = Math.max(1, Math.floor(bytesMax / unit.length));
   return Buffer.concat(Array<Buffer>(times).fill(Buffer.from(unit)));

@@ -1,6 +1,5 @@
 /**
- * Reports: frequent things are counted together, different things stay apart, nothing is lost when
- * they cannot be sent.
+ * Tests event aggregation, requeuing and encoding.
  *
  * @module
  */
@@ -18,19 +17,19 @@ import {
 
 const R2 = robotId("r2");
 
-/** Most ids and peers in one report. */
+/** Maximum message IDs and peers sampled per event. */
 const SAMPLES_MAX = 16;
 
 function buffer(): EventBuffer {
   return new EventBuffer(robotId("r1"), 7, "host-a");
 }
 
-/** Kind and count of each report. */
+/** Returns the kind and count of each event. */
 function counts(events: readonly HearsayEvent[]): [string, number][] {
   return events.map(({ kind, count }) => [kind, count ?? 0]);
 }
 
-test("reports of one kind become one with their number, of different kinds stay apart", () => {
+test("aggregates events of the same kind and keeps different kinds separate", () => {
   const events = buffer();
   events.add("sent", 10);
   events.add("received", 11, { count: 3 });
@@ -41,7 +40,7 @@ test("reports of one kind become one with their number, of different kinds stay 
   ]);
 });
 
-test("reports with different reasons stay apart, and those without one too", () => {
+test("keeps events with different or missing reasons separate", () => {
   const events = buffer();
   for (const reason of ["inbox-full", "unreachable", "inbox-full"])
     events.add("lost", 1, { reason });
@@ -53,7 +52,7 @@ test("reports with different reasons stay apart, and those without one too", () 
   ]);
 });
 
-test("counts how many carried an update", () => {
+test("counts the messages that carried an update", () => {
   const events = buffer();
   events.add("sent", 1, { payload: true });
   events.add("sent", 1, { payload: false });
@@ -61,7 +60,7 @@ test("counts how many carried an update", () => {
   expect(events.drain()).toMatchObject([{ count: 5, payloads: 4 }]);
 });
 
-test("keeps the first few different ids and peers, and counts the rest", () => {
+test("samples the first distinct IDs and peers while counting all occurrences", () => {
   const events = buffer();
   for (let i = 0; i < 100; i++) {
     events.add("received", i, { messageId: `r2-1-${i >> 1}`, peer: robotId(`r${i % 3}`) });
@@ -71,7 +70,7 @@ test("keeps the first few different ids and peers, and counts the rest", () => {
   expect(report!.messageIds).toEqual(Array.from({ length: SAMPLES_MAX }, (_, i) => `r2-1-${i}`));
 });
 
-test("tells of each message when it was, with whom, and whether it carried an update", () => {
+test("records the time, peer and update flag of each sampled message", () => {
   const events = buffer();
   events.add("sent", 10, { messageId: "r1-1-1", peer: R2, payload: true });
   events.add("sent", 14, { messageId: "r1-1-2", peer: robotId("r3") });
@@ -87,7 +86,7 @@ test("tells of each message when it was, with whom, and whether it carried an up
   ]);
 });
 
-test("what is rare and important is a report of its own, and counted things go on beside it", () => {
+test("keeps standalone events separate without interrupting aggregation", () => {
   const events = buffer();
   events.add("merged", 1, { peer: R2, fields: { known: 1, total: 3 } });
   events.add("merged", 2, { alone: true, fields: { known: 2, total: 3 } });
@@ -103,7 +102,7 @@ test("what is rare and important is a report of its own, and counted things go o
   expect(reports[1]).toMatchObject({ known: 2, atMs: 2 });
 });
 
-test("what was taken out does not change any more", () => {
+test("does not modify events after they are drained", () => {
   const events = buffer();
   events.add("sent", 1);
   const [report] = events.drain();
@@ -113,13 +112,13 @@ test("what was taken out does not change any more", () => {
   expect(events.drain()).toEqual([]);
 });
 
-test("what is put back leaves again before everything newer, unchanged", () => {
+test("drains requeued events unchanged, before newer ones", () => {
   const events = buffer();
   events.add("sent", 1);
   events.add("started", 2, { alone: true });
   const first = events.drain();
   events.add("sent", 3, { count: 5 });
-  events.putBack(first);
+  events.requeue(first);
   events.add("sent", 4, { count: 6 });
   const again = events.drain();
   expect(again.slice(0, 2)).toEqual(first);
@@ -130,7 +129,7 @@ test("what is put back leaves again before everything newer, unchanged", () => {
   ]);
 });
 
-test("no occurrence is lost or invented, however reports are taken out and put back", () => {
+test("preserves counts across any sequence of drains and requeues", () => {
   const steps = fc.array(
     fc.oneof(
       fc.record({
@@ -139,7 +138,7 @@ test("no occurrence is lost or invented, however reports are taken out and put b
         reason: fc.option(fc.constantFrom("a", "b"), { nil: undefined }),
         alone: fc.boolean(),
       }),
-      fc.constantFrom("taken out" as const, "put back" as const),
+      fc.constantFrom("drain" as const, "requeue" as const),
     ),
   );
   fc.assert(
@@ -148,8 +147,8 @@ test("no occurrence is lost or invented, however reports are taken out and put b
       const expected = new Map<string, number>();
       const sent: HearsayEvent[] = [];
       for (const step of list) {
-        if (step === "taken out") sent.push(...events.drain());
-        else if (step === "put back") events.putBack(events.drain());
+        if (step === "drain") sent.push(...events.drain());
+        else if (step === "requeue") events.requeue(events.drain());
         else {
           const { kind, count, reason, alone } = step;
           events.add(kind, 1, { count, alone, ...(reason !== undefined && { reason }) });
@@ -167,7 +166,7 @@ test("no occurrence is lost or invented, however reports are taken out and put b
   );
 });
 
-test("memory stays bounded while nothing is taken out: one report for each kind and reason", () => {
+test("buffers only one event per kind when never drained", () => {
   const events = buffer();
   for (let i = 0; i < 10_000; i++) {
     events.add(EVENT_KINDS[i % EVENT_KINDS.length]!, i, { messageId: `id-${i}` });
@@ -175,7 +174,7 @@ test("memory stays bounded while nothing is taken out: one report for each kind 
   expect(events.drain()).toHaveLength(EVENT_KINDS.length);
 });
 
-test("an event comes back from the wire as it was", () => {
+test("round-trips an event through the wire format", () => {
   const event: HearsayEvent = {
     kind: "invariant-violated",
     robot: "r1",
@@ -202,13 +201,13 @@ test("an event comes back from the wire as it was", () => {
   expect(decodeEvent(encodeEvent(event, event.atMs!), event.atMs!)).toMatchObject(event);
 });
 
-test("what happened a second before it was sent did so on every scale", () => {
+test("translates event times to the receiver's clock", () => {
   const bytes = encodeEvent({ kind: "sent", robot: "r1", atMs: 4_000 }, 5_000);
   expect(decodeEvent(bytes, 900_000)?.atMs).toBe(899_000);
   expect(decodeEvent(encodeEvent({ kind: "sent", robot: "r1" }, 5_000), 7)?.atMs).toBe(7);
 });
 
-test("every kind of event is one on the wire, and nothing else is", () => {
+test("decodes every known event kind and rejects unknown kinds", () => {
   for (const kind of EVENT_KINDS) {
     expect(decodeEvent(encodeEvent({ kind, robot: "r1" }, 0), 0)?.kind).toBe(kind);
     expect(isEventKind(kind)).toBe(true);
@@ -219,7 +218,7 @@ test("every kind of event is one on the wire, and nothing else is", () => {
   }
 });
 
-test("bytes made up never throw", () => {
+test("never throws when decoding random or mutated bytes", () => {
   const valid = encodeEvent({ kind: "sent", robot: "r1", violation: { what: "x" } }, 0);
   const changed = fc.tuple(fc.nat(), fc.nat(255)).map(([at, value]) => {
     const bytes = Uint8Array.from(valid);

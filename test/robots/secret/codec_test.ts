@@ -1,5 +1,6 @@
 /**
- * Summaries and updates on the wire: what was sent comes back, and nothing else is believed.
+ * Tests that summaries and updates round-trip through the codec and that invalid encodings are
+ * rejected.
  *
  * @module
  */
@@ -30,12 +31,12 @@ function bitsetOf(list: Iterable<number>, size = WORDS): Bitset {
   return set;
 }
 
-/** In a form that can be compared. */
+/** Converts an update to plain values for comparison. */
 function plain(update: SecretUpdate | undefined): [number, string][] | undefined {
   return update?.map(({ index, value }) => [index, Buffer.from(value).toString("hex")]);
 }
 
-test("a summary comes back as it was", () => {
+test("round-trips a summary", () => {
   fc.assert(
     fc.property(indexes, (list) => {
       const decoded = codec.decodeSummary(codec.encodeSummary(bitsetOf(list)));
@@ -45,7 +46,7 @@ test("a summary comes back as it was", () => {
   );
 });
 
-test("an update comes back as it was, empty words and an empty update included", () => {
+test("round-trips an update, including empty words and empty updates", () => {
   fc.assert(
     fc.property(updates, (update) => {
       expect(plain(codec.decodeUpdate(codec.encodeUpdate(update)))).toEqual(plain(update));
@@ -53,7 +54,7 @@ test("an update comes back as it was, empty words and an empty update included",
   );
 });
 
-test("equal summaries and equal updates have equal bytes", () => {
+test("encodes equal summaries and updates to identical bytes", () => {
   fc.assert(
     fc.property(indexes, updates, (list, update) => {
       const summary = codec.encodeSummary(bitsetOf(list));
@@ -65,7 +66,7 @@ test("equal summaries and equal updates have equal bytes", () => {
   );
 });
 
-test("a foreign decoder reads both", () => {
+test("produces bytes that the generated protobuf decoder can read", () => {
   const summary = Summary.decode(codec.encodeSummary(bitsetOf([0, 9])));
   expect(summary.wordCount).toBe(WORDS);
   expect([...summary.known]).toEqual([0b1, 0b10]);
@@ -75,7 +76,7 @@ test("a foreign decoder reads both", () => {
   expect(Buffer.from(words[0]!.value!).toString()).toBe("seven");
 });
 
-test("a summary costs one bit a word and at most 20 bytes more", () => {
+test("encodes a summary in one bit per word plus at most 20 bytes", () => {
   for (const size of [1, 8, 100, 1000, 65_536, 512 * 1024]) {
     const full = bitsetOf(Array(size).keys(), size);
     const bytes = secretCodec(size).encodeSummary(full);
@@ -84,7 +85,7 @@ test("a summary costs one bit a word and at most 20 bytes more", () => {
   expect(secretCodec(512 * 1024).encodeSummary(new Bitset(512 * 1024)).length).toBeLessThan(20);
 });
 
-test("refuses a summary of another secret", () => {
+test("rejects a summary with a different word count", () => {
   fc.assert(
     fc.property(indexes, fc.integer({ min: 0, max: 2 ** 32 - 1 }), (list, wordCount) => {
       fc.pre(wordCount !== WORDS);
@@ -101,7 +102,7 @@ function known(bytes: readonly number[]): Bitset | undefined {
   );
 }
 
-test("refuses a summary that knows more words than there are", () => {
+test("rejects a summary with bits beyond the word count", () => {
   const twelve = Array<number>(12).fill(0xff);
   expect(known([...twelve, 0x0f])?.count).toBe(100);
   expect(known([...twelve, 0x1f])).toBeUndefined();
@@ -109,14 +110,14 @@ test("refuses a summary that knows more words than there are", () => {
   expect(known(Array<number>(1000).fill(0))).toBeUndefined();
 });
 
-test("refuses an index at or beyond the number of words", () => {
+test("rejects an update with an out-of-range index", () => {
   for (const index of [WORDS, WORDS + 1, 2 ** 31, 2 ** 32 - 1]) {
     const bytes = Update.encode({ words: [{ index, value: Buffer.from("x") }] }).finish();
     expect(codec.decodeUpdate(bytes), `index ${index}`).toBeUndefined();
   }
 });
 
-test("refuses indexes that repeat or descend, whatever else is in the update", () => {
+test("rejects an update with duplicate or descending indexes", () => {
   fc.assert(
     fc.property(fc.array(fc.nat(WORDS - 1), { minLength: 2, maxLength: 12 }), (list) => {
       const ascends = list.every((index, i) => i === 0 || index > list[i - 1]!);
@@ -127,7 +128,7 @@ test("refuses indexes that repeat or descend, whatever else is in the update", (
   );
 });
 
-test("bytes cut off, changed or made up never throw and never break the form", () => {
+test("never throws or returns an invalid value for truncated, corrupted or random bytes", () => {
   const mutations = fc.oneof(
     fc.uint8Array({ maxLength: 200 }),
     fc.tuple(updates, fc.nat()).map(([update, cut]) => {

@@ -1,5 +1,5 @@
 /**
- * The laws of the main job's merge: monotone, idempotent, order-free, and all or nothing.
+ * Tests that merging into a `SecretReplica` is monotonic, idempotent, commutative and atomic.
  *
  * @module
  */
@@ -20,7 +20,7 @@ const ROBOT = robotId("r1");
 const SOURCE = { from: robotId("r2"), generation: 3, seq: 4 };
 const WORDS = 24;
 
-/** The true word at an index. */
+/** Returns the secret's word at `index`. */
 function word(index: number): { index: number; value: Uint8Array } {
   return { index, value: Buffer.from(`word${index} `.repeat(1 + (index % 3))) };
 }
@@ -35,7 +35,7 @@ function replicaOf(indexes: Iterable<number>, words = WORDS): SecretReplica {
   return replica;
 }
 
-/** All that can be seen of a replica. */
+/** Serializes the observable state of a replica. */
 function stateOf(replica: SecretReplica): string {
   const all = replica.missing(new Bitset(WORDS)) ?? [];
   return JSON.stringify({
@@ -49,8 +49,8 @@ function stateOf(replica: SecretReplica): string {
 const indexes = fc.uniqueArray(fc.nat(WORDS - 1));
 const updates = fc.array(indexes, { maxLength: 8 });
 
-test("any order of any updates, each any number of times, gives the same bytes", () => {
-  /** Each update at least once, some again, in two different orders. */
+test("reaches the same state regardless of update order and duplication", () => {
+  /** Two random delivery orders, each containing every update at least once. */
   const histories = updates.chain((list) => {
     const all = list.map((_, i) => i);
     const repeats = fc.array(fc.nat(Math.max(0, list.length - 1)), {
@@ -78,22 +78,22 @@ test("any order of any updates, each any number of times, gives the same bytes",
 
 test("merging through any chain of other replicas gives the same bytes as merging directly", () => {
   fc.assert(
-    fc.property(fc.array(indexes, { minLength: 1, maxLength: 5 }), fc.nat(), (hands, rotation) => {
-      const relays = hands.map((hand) => replicaOf(hand));
+    fc.property(fc.array(indexes, { minLength: 1, maxLength: 5 }), fc.nat(), (shares, rotation) => {
+      const relays = shares.map((share) => replicaOf(share));
       const order = relays.map((_, i) => relays[(i + rotation) % relays.length]!);
       const last = new SecretReplica(ROBOT, WORDS);
       let before: SecretReplica | undefined;
       for (const relay of [...order, last]) {
-        const gift = before?.missing(relay.summarize());
-        if (gift !== undefined) relay.merge(gift, SOURCE);
+        const update = before?.missing(relay.summarize());
+        if (update !== undefined) relay.merge(update, SOURCE);
         before = relay;
       }
-      expect(stateOf(last)).toBe(stateOf(replicaOf(hands.flat())));
+      expect(stateOf(last)).toBe(stateOf(replicaOf(shares.flat())));
     }),
   );
 });
 
-test("nothing known is ever forgotten or changed", () => {
+test("never loses a known word during a merge", () => {
   fc.assert(
     fc.property(updates, (list) => {
       const replica = new SecretReplica(ROBOT, WORDS);
@@ -111,7 +111,7 @@ test("nothing known is ever forgotten or changed", () => {
   );
 });
 
-test("merging an update again changes nothing and says so", () => {
+test("reports a repeated update as known and leaves the state unchanged", () => {
   fc.assert(
     fc.property(indexes, indexes, (first, second) => {
       const replica = replicaOf(first);
@@ -123,7 +123,7 @@ test("merging an update again changes nothing and says so", () => {
   );
 });
 
-test("a contradiction throws its evidence and changes nothing, wherever in an update it stands", () => {
+test("throws with evidence and changes nothing on a conflict at any position in an update", () => {
   const conflicts = fc
     .tuple(
       fc.uniqueArray(fc.nat(WORDS - 1), { minLength: 1 }),
@@ -161,7 +161,7 @@ test("a contradiction throws its evidence and changes nothing, wherever in an up
   );
 });
 
-test("a contradiction in the last of many new words leaves all of them out", () => {
+test("merges none of an update's words if the last one conflicts", () => {
   const replica = replicaOf([WORDS - 1]);
   const before = stateOf(replica);
   const update = [
@@ -173,7 +173,7 @@ test("a contradiction in the last of many new words leaves all of them out", () 
   expect(replica.progress().known).toBe(1);
 });
 
-test("a word that only begins like the known one contradicts it", () => {
+test("treats a prefix or extension of a known word as a conflict", () => {
   const replica = replicaOf([0]);
   const value = word(0).value;
   for (const given of [value.subarray(0, -1), Buffer.concat([value, Buffer.from("x")])]) {
@@ -182,7 +182,7 @@ test("a word that only begins like the known one contradicts it", () => {
   }
 });
 
-test("keeps its own copy of what it merged out of a message", () => {
+test("copies merged words out of the message buffer", () => {
   const replica = new SecretReplica(ROBOT, 1);
   const message = Buffer.from("..hello..");
   replica.merge([{ index: 0, value: message.subarray(2, 7) }], SOURCE);
@@ -190,17 +190,17 @@ test("keeps its own copy of what it merged out of a message", () => {
   expect(Buffer.from(replica.read()).toString()).toBe("hello");
 });
 
-test("hands words on as they are: replicas in one process share them", () => {
+test("passes words between replicas in one process without copying", () => {
   const words = updateOf([1, 2]).map((each) => ({ ...each, value: new Uint8Array(each.value) }));
-  const [giver, taker] = [replicaOf([]), replicaOf([])];
-  giver.merge(words, SOURCE);
-  taker.merge(giver.missing(taker.summarize())!, SOURCE);
-  const handed = taker.missing(new Bitset(WORDS))!;
-  expect(handed).toHaveLength(2);
-  for (const [i, each] of handed.entries()) expect(each).toBe(words[i]);
+  const [sender, receiver] = [replicaOf([]), replicaOf([])];
+  sender.merge(words, SOURCE);
+  receiver.merge(sender.missing(receiver.summarize())!, SOURCE);
+  const forwarded = receiver.missing(new Bitset(WORDS))!;
+  expect(forwarded).toHaveLength(2);
+  for (const [i, each] of forwarded.entries()) expect(each).toBe(words[i]);
 });
 
-test("replicas that keep words in common stay apart in what they know, and in what they believe", () => {
+test("replicas with shared word storage behave like independent replicas", () => {
   const anyMerges = fc.array(fc.tuple(fc.nat(2), fc.nat(5), fc.constantFrom("true", "forged")), {
     maxLength: 30,
   });
@@ -211,21 +211,21 @@ test("replicas that keep words in common stay apart in what they know, and in wh
       const alone = [0, 1, 2].map(() => new SecretReplica(ROBOT, WORDS));
       for (const [to, index, text] of merges) {
         const update = [{ index, value: Buffer.from(text) }];
-        const answers = [sharing, alone].map((replicas) => {
+        const results = [sharing, alone].map((replicas) => {
           try {
             return replicas[to]!.merge(update, SOURCE);
           } catch (error) {
             return (error as InvariantViolation).evidence;
           }
         });
-        expect(answers[0]).toEqual(answers[1]);
+        expect(results[0]).toEqual(results[1]);
         expect(sharing.map(stateOf)).toEqual(alone.map(stateOf));
       }
     }),
   );
 });
 
-test("replicas that keep words in common have equal ones once, out of whatever message they came", () => {
+test("replicas with shared word storage store equal words only once", () => {
   const common: (Word | undefined)[] = [];
   const [a, b] = [new SecretReplica(ROBOT, 1, common), new SecretReplica(ROBOT, 1, common)];
   for (const replica of [a, b]) {
@@ -237,23 +237,23 @@ test("replicas that keep words in common have equal ones once, out of whatever m
   expect(Buffer.from(b.read()).toString()).toBe("hello");
 });
 
-test("a summary is a picture of its moment, and known is always the present", () => {
+test("summarize() returns a snapshot, whereas known is a live view", () => {
   fc.assert(
     fc.property(updates, (list) => {
       const replica = replicaOf([]);
       const { known } = replica;
-      const pictures: { summary: Bitset; words: number[] }[] = [];
+      const snapshots: { summary: Bitset; words: number[] }[] = [];
       for (const update of list) {
         replica.merge(updateOf(update), SOURCE);
-        pictures.push({ summary: replica.summarize(), words: [...known.values()] });
-        for (const { summary, words } of pictures) expect([...summary.values()]).toEqual(words);
+        snapshots.push({ summary: replica.summarize(), words: [...known.values()] });
+        for (const { summary, words } of snapshots) expect([...summary.values()]).toEqual(words);
       }
       expect([...known.values()]).toEqual([...new Set(list.flat())].sort((a, b) => a - b));
     }),
   );
 });
 
-test("word() gives each known word, and nothing for others", () => {
+test("word() returns the bytes of a known word and undefined otherwise", () => {
   fc.assert(
     fc.property(indexes, (some) => {
       const replica = replicaOf(some);
@@ -266,7 +266,7 @@ test("word() gives each known word, and nothing for others", () => {
   );
 });
 
-test("what one lacks is what the other misses, and exchanging it both ways makes them equal", () => {
+test("lacks() agrees with missing(), and a two-way exchange makes replicas equal", () => {
   fc.assert(
     fc.property(indexes, indexes, (left, right) => {
       const [a, b] = [replicaOf(left), replicaOf(right)];
@@ -283,7 +283,7 @@ test("what one lacks is what the other misses, and exchanging it both ways makes
   );
 });
 
-test("an update stays within its budget, however many and long the missing words are", () => {
+test("keeps updates within UPDATE_BYTES_MAX for any number and size of words", () => {
   const lengths = fc.oneof(
     fc.array(fc.nat(8), { minLength: 5000, maxLength: 9000 }),
     fc.array(fc.nat(4096), { minLength: 1, maxLength: 200 }),
@@ -310,7 +310,7 @@ test("an update stays within its budget, however many and long the missing words
   );
 });
 
-test("an update of the shortest words stays within its budget", () => {
+test("keeps an update of one-byte words within UPDATE_BYTES_MAX", () => {
   const words = 60_000;
   const replica = new SecretReplica(ROBOT, words);
   const all = Array.from({ length: words }, (_, index) => ({ index, value: Uint8Array.of(1) }));
@@ -320,7 +320,7 @@ test("an update of the shortest words stays within its budget", () => {
   expect(encodeUpdate(update).length).toBeLessThanOrEqual(UPDATE_BYTES_MAX);
 });
 
-test("a replica that has a word which others dispute cannot be suspended", () => {
+test("suspend() throws if a word differs from the shared storage", () => {
   const common: Word[] = [];
   const [one, other] = [new SecretReplica(ROBOT, 2, common), new SecretReplica(ROBOT, 2, common)];
   one.merge([{ index: 0, value: Uint8Array.of(1) }], SOURCE);
@@ -331,7 +331,7 @@ test("a replica that has a word which others dispute cannot be suspended", () =>
   expect(() => other.suspend(memory, 0)).toThrow("cannot suspend");
 });
 
-/** What `act` throws, which must be a violation. */
+/** Returns the `InvariantViolation` that `act` is expected to throw. */
 function violationOf(act: () => unknown): InvariantViolation {
   try {
     act();
@@ -339,5 +339,5 @@ function violationOf(act: () => unknown): InvariantViolation {
     if (error instanceof InvariantViolation) return error;
     throw error;
   }
-  throw new Error("nothing was violated");
+  throw new Error("expected an InvariantViolation");
 }

@@ -1,5 +1,5 @@
 /**
- * Splitting and joining a secret: no byte is lost, whatever the bytes are.
+ * Tests that splitting a secret is lossless for arbitrary bytes.
  *
  * @module
  */
@@ -9,7 +9,9 @@ import { splitChunks, splitWords, WORD_BYTES_MAX } from "../../../robots/secret/
 
 const SPACES = [0x20, 0x09, 0x0a, 0x0b, 0x0c, 0x0d];
 
-/** Any bytes, often with white space, now and then longer than the longest word. */
+/**
+ * Arbitrary secrets, often with whitespace and sometimes with runs longer than `WORD_BYTES_MAX`.
+ */
 const secrets = fc.oneof(
   fc.uint8Array({ maxLength: 300 }),
   fc.array(fc.constantFrom(...SPACES, 0x61, 0xc3, 0xa4, 0x00, 0x1f, 0x0e, 0x85, 0xa0)).map(bytesOf),
@@ -24,7 +26,7 @@ function bytesOf(numbers: readonly number[]): Uint8Array {
   return Uint8Array.from(numbers);
 }
 
-function joined(words: readonly Uint8Array[]): Buffer {
+function concat(words: readonly Uint8Array[]): Buffer {
   return Buffer.concat(words);
 }
 
@@ -34,26 +36,26 @@ function texts(words: readonly Uint8Array[]): string[] {
 
 const isSpace = (byte: number | undefined): boolean => SPACES.includes(byte ?? -1);
 
-test("joining the words gives back every byte of any secret", () => {
+test("concatenating the words restores the secret", () => {
   fc.assert(
     fc.property(secrets, (secret) => {
-      expect(joined(splitWords(secret)).equals(secret)).toBe(true);
+      expect(concat(splitWords(secret)).equals(secret)).toBe(true);
     }),
   );
 });
 
-test("joining the chunks gives back every byte of any secret", () => {
+test("concatenating the chunks restores the secret", () => {
   fc.assert(
     fc.property(secrets, fc.integer({ min: 1, max: 5000 }), (secret, chunkBytes) => {
       const chunks = splitChunks(secret, chunkBytes);
-      expect(joined(chunks).equals(secret)).toBe(true);
+      expect(concat(chunks).equals(secret)).toBe(true);
       expect(chunks).toHaveLength(Math.ceil(secret.length / chunkBytes));
       for (const chunk of chunks.slice(0, -1)) expect(chunk).toHaveLength(chunkBytes);
     }),
   );
 });
 
-test("no word is empty or longer than the longest word", () => {
+test("no word is empty or longer than WORD_BYTES_MAX", () => {
   fc.assert(
     fc.property(secrets, (secret) => {
       for (const { length } of splitWords(secret)) {
@@ -64,7 +66,7 @@ test("no word is empty or longer than the longest word", () => {
   );
 });
 
-test("a word ends where white space turns into text, or at the longest length, and nowhere else", () => {
+test("splits only after whitespace or at WORD_BYTES_MAX", () => {
   fc.assert(
     fc.property(secrets, (secret) => {
       const words = splitWords(secret);
@@ -80,13 +82,13 @@ test("a word ends where white space turns into text, or at the longest length, a
   );
 });
 
-test("a word keeps the white space that follows it", () => {
+test("keeps trailing whitespace with each word", () => {
   const secret = Buffer.from("One,  two\r\n\tthree");
   expect(texts(splitWords(secret))).toEqual(["One,  ", "two\r\n\t", "three"]);
   expect(texts(splitWords(Buffer.from("  x y ")))).toEqual(["  ", "x ", "y "]);
 });
 
-test("cuts a run without white space at the longest length", () => {
+test("splits text without whitespace every WORD_BYTES_MAX bytes", () => {
   const secret = Buffer.alloc(2 * WORD_BYTES_MAX + 1, "x");
   const lengths = splitWords(secret).map((word) => word.length);
   expect(lengths).toEqual([WORD_BYTES_MAX, WORD_BYTES_MAX, 1]);

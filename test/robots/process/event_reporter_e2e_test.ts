@@ -1,5 +1,5 @@
 /**
- * What a life reports: with the true time, once, and not lost while Redis is away.
+ * Tests that robot events carry the real time and survive a Redis outage.
  *
  * @module
  */
@@ -7,7 +7,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { close, connect, whenReady } from "../../../robots/redis/connect.ts";
 import { EventReader } from "../../../robots/redis/event_stream.ts";
 import { runKeys } from "../../../robots/redis/keys.ts";
-import { Reports } from "../../../robots/process/event_reporter.ts";
+import { EventReporter } from "../../../robots/process/event_reporter.ts";
 import { robotId } from "../../../robots/engine/ids.ts";
 import { freshRun, redisUrl, startRedis } from "../../support/redis.ts";
 import { BOUNDED_MS } from "../../support/eventually.ts";
@@ -17,16 +17,16 @@ async function fixture(url = redisUrl) {
   onTestFinished(async () => void (await Promise.all([close(redis), close(blocking)])));
   await Promise.all([whenReady(redis, BOUNDED_MS), whenReady(blocking, BOUNDED_MS)]);
   const keys = runKeys(freshRun());
-  const reports = new Reports({ redis, keys }, robotId("r1"), 2, "here");
-  return { reports, reader: new EventReader(blocking, keys) };
+  const reporter = new EventReporter({ redis, keys }, robotId("r1"), 2, "here");
+  return { reporter, reader: new EventReader(blocking, keys) };
 }
 
-test("notes this machine's time whatever a wrong clock shows", async () => {
-  const { reports, reader } = await fixture();
+test("timestamps events with the real time when the robot's clock is skewed", async () => {
+  const { reporter, reader } = await fixture();
   const beforeMs = Date.now() - 1;
-  reports.add("converged", beforeMs - 3_600_000, { alone: true });
-  reports.note("faulted", { reason: "stop r1", count: 3 });
-  await reports.send();
+  reporter.add("converged", beforeMs - 3_600_000, { alone: true });
+  reporter.record("faulted", { reason: "stop r1", count: 3 });
+  await reporter.send();
   const events = await reader.read(1000);
   expect(events).toMatchObject([
     { kind: "converged", robot: "r1", generation: 2, host: "here" },
@@ -35,13 +35,13 @@ test("notes this machine's time whatever a wrong clock shows", async () => {
   for (const { atMs } of events) expect(atMs).toBeGreaterThanOrEqual(beforeMs);
 });
 
-test("what could not be sent is sent later, in order", async () => {
+test("keeps events buffered in order when sending fails", async () => {
   const server = await startRedis();
-  const { reports } = await fixture(server.url);
-  reports.note("started", { alone: true });
+  const { reporter } = await fixture(server.url);
+  reporter.record("started", { alone: true });
   process.kill(server.pid, "SIGKILL");
   await server.exited;
-  await expect(reports.send()).rejects.toThrow(Error);
-  reports.note("stopped", { alone: true });
-  expect(reports.drain().map(({ kind }) => kind)).toEqual(["started", "stopped"]);
+  await expect(reporter.send()).rejects.toThrow(Error);
+  reporter.record("stopped", { alone: true });
+  expect(reporter.drain().map(({ kind }) => kind)).toEqual(["started", "stopped"]);
 });

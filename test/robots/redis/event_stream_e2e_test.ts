@@ -1,5 +1,5 @@
 /**
- * The streams that observers read: every report in order, once, also across an outage.
+ * Tests the event and quarantine streams, including recovery after Redis loses its data.
  *
  * @module
  */
@@ -34,7 +34,7 @@ function countsOf(events: readonly HearsayEvent[]): unknown[] {
   return events.map(({ count }) => count);
 }
 
-test("reads every event once, in order, in as many steps as it takes", async () => {
+test("reads every event once and in order across several pages", async () => {
   const { redis, keys, reader } = await fixture();
   await appendEvents(redis, keys, sent(1, 1200));
   await appendEvents(redis, keys, []);
@@ -51,7 +51,7 @@ test("reads every event once, in order, in as many steps as it takes", async () 
   expect(countsOf(all)).toEqual(Array.from({ length: 1205 }, (_, i) => i + 1));
 });
 
-test("waits for what comes, no longer than it was told", async () => {
+test("blocks until an event arrives or the timeout elapses", async () => {
   const { redis, keys, reader } = await fixture();
   expect(await reader.read(5)).toEqual([]);
   const waiting = reader.read(900);
@@ -59,14 +59,14 @@ test("waits for what comes, no longer than it was told", async () => {
   expect(await waiting).toMatchObject([{ kind: "sent", robot: "r1", count: 1 }]);
 });
 
-test("shows people who reports what and how often without decoding", async () => {
+test("stores kind, robot and count as plain-text fields", async () => {
   const { redis, keys } = await fixture();
   await appendEvents(redis, keys, [{ kind: "lost", robot: "r2", count: 7 }]);
   const [[, fields]] = (await redis.xrange(keys.events, "-", "+")) as [[string, string[]]];
   expect(fields.slice(0, 6)).toEqual(["kind", "lost", "robot", "r2", "count", "7"]);
 });
 
-test("skips what is no event and goes on behind it", async () => {
+test("skips invalid entries and continues reading", async () => {
   const { redis, keys, reader } = await fixture();
   await redis.xadd(keys.events, "*", "garbage", "x");
   await redis.xadd(keys.events, "*", "body", "garbage");
@@ -75,7 +75,7 @@ test("skips what is no event and goes on behind it", async () => {
   expect(await reader.read(1)).toEqual([]);
 });
 
-test("says so when events could not be appended", async () => {
+test("rejects when events cannot be appended", async () => {
   const { redis, keys } = await fixture();
   await redis.set(keys.events, "no stream");
   await expect(appendEvents(redis, keys, sent(1, 3))).rejects.toThrow("WRONGTYPE");
@@ -83,7 +83,7 @@ test("says so when events could not be appended", async () => {
   await expect(appendEvents(redis, keys, sent(1, 3))).rejects.toThrow(Error);
 });
 
-test("goes on where it was when Redis still has its memory", async () => {
+test("resynchronize() keeps the read position when no data was lost", async () => {
   const { redis, keys, reader } = await fixture();
   await appendEvents(redis, keys, sent(1, 2));
   await reader.read(1);
@@ -94,7 +94,7 @@ test("goes on where it was when Redis still has its memory", async () => {
   expect(countsOf(await reader.read(1))).toEqual([3]);
 });
 
-test("begins again when Redis lost its memory and counts from smaller ids", async () => {
+test("resynchronize() rewinds when stream IDs went backward after data loss", async () => {
   const { redis, keys, reader } = await fixture();
   await redis.xadd(keys.events, "99999999999999-5", "garbage", "from a clock that was ahead");
   await reader.read(1);
@@ -105,7 +105,7 @@ test("begins again when Redis lost its memory and counts from smaller ids", asyn
   expect(countsOf(await reader.read(1))).toEqual([1, 2]);
 });
 
-test("begins again also when it is back before the first event is", async () => {
+test("resynchronize() rewinds when the stream is still empty after data loss", async () => {
   const { redis, keys, reader } = await fixture();
   await redis.xadd(keys.events, "99999999999999-5", "garbage", "from a clock that was ahead");
   await reader.read(1);
@@ -115,10 +115,10 @@ test("begins again also when it is back before the first event is", async () => 
   expect(countsOf(await reader.read(1))).toEqual([1, 2]);
 });
 
-test("keeps the evidence of a refused message byte by byte", async () => {
+test("stores the exact bytes of a quarantined message", async () => {
   const { redis, keys } = await fixture();
   const evidence = Uint8Array.from({ length: 256 }, (_, i) => i);
-  const refused = { robot: robotId("r1"), reason: "why not", source: "5-0", evidence };
+  const refused = { robot: robotId("r1"), reason: "bad checksum", source: "5-0", evidence };
   await quarantine(redis, keys, refused);
   const [[, fields]] = (await redis.xrangeBuffer(keys.quarantine, "-", "+")) as [
     [Buffer, Buffer[]],
@@ -127,7 +127,7 @@ test("keeps the evidence of a refused message byte by byte", async () => {
     "robot",
     "r1",
     "reason",
-    "why not",
+    "bad checksum",
     "source",
     "5-0",
   ]);

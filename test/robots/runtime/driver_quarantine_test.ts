@@ -1,6 +1,4 @@
-/**
- * Goal: what no honest peer would send in a conversation is kept as evidence, and the robot lives on.
- */
+/** Tests that the driver quarantines invalid sync messages and keeps running. */
 import { onTestFinished, expect, test } from "vitest";
 import { GSet } from "../../../robots/crdt/g_set.ts";
 import { robotId } from "../../../robots/engine/ids.ts";
@@ -15,7 +13,7 @@ import { EventBuffer } from "../../../robots/runtime/events.ts";
 import { MemoryNetwork } from "../../../robots/transport/memory_network.ts";
 import { eventually } from "../../support/eventually.ts";
 
-test("a refused message is quarantined with its reason, and the next one is heard", async () => {
+test("quarantines a rejected message with its reason and processes the next one", async () => {
   const [a, b] = [robotId("a"), robotId("b")];
   const network = new MemoryNetwork();
   const set = new GSet();
@@ -45,17 +43,17 @@ test("a refused message is quarantined with its reason, and the next one is hear
   await driver.start();
   onTestFinished(() => driver.stop());
   const peer = network.transport(b);
-  const say = async (seq: number, update: Uint8Array): Promise<Uint8Array> => {
+  const send = async (seq: number, update: Uint8Array): Promise<Uint8Array> => {
     const draft = emptyDraft<undefined, Uint8Array>();
     const bytes = encodeMessage({ ...draft, from: b, generation: 1, seq, update }, SYNC_CODEC);
     await peer.send(a, bytes);
     return bytes;
   };
-  const garbage = await say(1, Uint8Array.of(7, 1, 9, 9));
+  const garbage = await send(1, Uint8Array.of(7, 1, 9, 9));
   await eventually(() => quarantined.length > 0);
   expect(quarantined).toEqual([["malformed", Uint8Array.from(garbage)]]);
-  // riblt, give, one entry of three bytes: the element "hi".
-  await say(2, Uint8Array.of(7, 1, 1, 3, 2, 104, 105));
+  // A valid RIBLT message with one three-byte entry, the element "hi".
+  await send(2, Uint8Array.of(7, 1, 1, 3, 2, 104, 105));
   await eventually(() => set.has("hi"));
   expect(quarantined).toHaveLength(1);
 });

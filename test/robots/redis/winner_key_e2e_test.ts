@@ -1,5 +1,5 @@
 /**
- * The winner channel: one claim stands whatever gets lost.
+ * Tests that exactly one claim wins despite concurrency, retries and restarts.
  *
  * @module
  */
@@ -24,7 +24,7 @@ function claimOf(name: string, generation = 1): Claim {
   return { claimant: robotId(name), generation, digest: "ab".repeat(32) };
 }
 
-test("of 50 robots that claim at once over 10 connections exactly one wins", async () => {
+test("exactly one of 50 concurrent claims over 10 connections wins", async () => {
   const keys = runKeys(freshRun());
   const clients = await Promise.all(Array.from({ length: 10 }, open));
   const claims = Array.from({ length: 50 }, (_, i) => claimOf(`r${i}`));
@@ -36,14 +36,14 @@ test("of 50 robots that claim at once over 10 connections exactly one wins", asy
   expect(await readWinner(clients[0]!, keys)).toEqual(claims[outcomes.indexOf("won")]);
 });
 
-test("a claim repeated in the same life, as after a lost reply, has still won", async () => {
+test("a winning claim retried by the same generation still wins", async () => {
   const keys = runKeys(freshRun());
   const redis = await open();
   expect(await claimWinner(redis, keys, claimOf("r1"))).toBe("won");
   expect(await claimWinner(redis, keys, claimOf("r1"))).toBe("won");
 });
 
-test("a claim of an earlier life is resumed, and the first claim stands as it was", async () => {
+test("a restarted winner resumes its claim without overwriting it", async () => {
   const keys = runKeys(freshRun());
   const redis = await open();
   await claimWinner(redis, keys, claimOf("r1", 1));
@@ -51,7 +51,7 @@ test("a claim of an earlier life is resumed, and the first claim stands as it wa
   expect(await readWinner(redis, keys)).toEqual(claimOf("r1", 1));
 });
 
-test("who comes second has lost, also when it claims again", async () => {
+test("a second claimant loses, even after retrying or restarting", async () => {
   const keys = runKeys(freshRun());
   const redis = await open();
   await claimWinner(redis, keys, claimOf("r1"));
@@ -60,23 +60,23 @@ test("who comes second has lost, also when it claims again", async () => {
   }
 });
 
-test("nobody has won before the first claim", async () => {
+test("readWinner() returns undefined before the first claim", async () => {
   expect(await readWinner(await open(), runKeys(freshRun()))).toBeUndefined();
 });
 
-test.each(["junk", "null", "7", "{}", '{"claimant":"r 1","generation":1,"digest":""}'])(
-  "what is no claim is named, as nobody can win against it: %s",
+test.each(["junk", "null", "7", "{}", '{"claimant":"r 1","boot":1,"digest":""}'])(
+  "rejects a claim when the winner key holds the invalid value %s",
   async (junk) => {
     const keys = runKeys(freshRun());
     const redis = await open();
     await redis.set(keys.winner, junk);
     await expect(claimWinner(redis, keys, claimOf("r1"))).rejects.toThrow(
-      `${keys.winner} must hold JSON of claimant, generation and digest: got ${JSON.stringify(junk)}`,
+      `${keys.winner} must be JSON with claimant, boot and digest, got ${JSON.stringify(junk)}`,
     );
   },
 );
 
-test("a claim fails with the connection instead of waiting, and stands if it arrived", async () => {
+test("a claim fails fast on a closed connection and can be retried on a new one", async () => {
   const keys = runKeys(freshRun());
   const redis = await open();
   const claiming = claimWinner(redis, keys, claimOf("r1"));

@@ -1,32 +1,32 @@
 /**
- * Crashes and delays tied to an event: a start, a claim, a write of the file. Crashes at times of their own
- * are in `process_schedule.ts`.
+ * Crashes and delays triggered by a start, a winner claim or a file write. See
+ * `process_schedule.ts` for periodic crashes.
  *
  * @module
  */
 import { KeyedRandom } from "../engine/random.ts";
 import { type RobotRule, robotRulesOf } from "./robot_rules.ts";
-import type { NoteFiring } from "./fate.ts";
+import type { RecordFiring } from "./outcome.ts";
 import type { FaultPlan, RuleOf } from "./plan.ts";
 import { Schedule, type ProcessFault } from "./process_schedule.ts";
 
-/** A death that is due. */
-export interface Death {
-  /** After the start. */
+/** A pending crash. */
+export interface PendingCrash {
+  /** Time from process start to the crash. */
   readonly afterMs: number;
-  /** Until the next life begins. */
+  /** Time from the crash to the restart. */
   readonly downMs: number;
 }
 
-/** Later than any loop begins: a schedule wants an end. */
+/** Upper bound for the start of a crash loop, because `Schedule.between` needs a finite end. */
 const LOOP_BEGINS_MS_MAX = Number.MAX_SAFE_INTEGER;
 
-/** Keys of draws count from here, because those of the schedule count from 0. */
+/** Offset for random keys, to avoid colliding with the schedule's keys, which start at 0. */
 const LOOP_DRAWS = 1_000_000;
 
-/** Rules about lives, for all robots of a run; robots are places in the run's order. */
+/** Applies process lifecycle rules. Robots are addressed by index. */
 export class LifecycleFaults {
-  /** Whether no rule is about lives. */
+  /** Whether the plan has no lifecycle rules. */
   readonly idle: boolean;
   readonly #slow: readonly RobotRule<RuleOf<"slow">>[];
   readonly #late: readonly RobotRule<RuleOf<"late-start">>[];
@@ -34,22 +34,21 @@ export class LifecycleFaults {
   readonly #atWrite: readonly RobotRule<RuleOf<"crash-at-write">>[];
   readonly #loops: readonly Loop[];
   readonly #draws: KeyedRandom;
-  readonly #note: NoteFiring;
-  /** Deaths that each rule has caused here, by its index. */
-  readonly #deaths: number[];
+  readonly #recordFiring: RecordFiring;
+  /** Crash counts by rule index. */
+  readonly #crashes: number[];
 
   /**
-   * @param seed Used when the plan has none. The same for all who ask.
+   * @param seed Default seed for a plan without one. Must be the same in all processes.
    * @param robots All robots of the run, in order.
-   * @param diedBefore Deaths here that each rule has caused already, by its index: for a process that
-   *   does not remember them, as they were its own.
+   * @param priorCrashes Crash counts by rule index from before this process restarted.
    */
   constructor(
     plan: FaultPlan,
     seed: string,
     robots: readonly string[],
-    note: NoteFiring,
-    diedBefore: readonly number[] = [],
+    recordFiring: RecordFiring,
+    priorCrashes: readonly number[] = [],
   ) {
     const draws = new KeyedRandom(plan.seed ?? seed);
     this.#slow = robotRulesOf(plan, robots, "slow");
@@ -61,51 +60,51 @@ export class LifecycleFaults {
       const [first] = new Schedule(rule, ruleKey, draws, robots).between(0, LOOP_BEGINS_MS_MAX);
       return { robotRule, first };
     });
-    const deathly = this.#atClaim.length + this.#atWrite.length + this.#loops.length;
-    this.idle = deathly + this.#slow.length + this.#late.length === 0;
+    const crashRuleCount = this.#atClaim.length + this.#atWrite.length + this.#loops.length;
+    this.idle = crashRuleCount + this.#slow.length + this.#late.length === 0;
     this.#draws = draws;
-    this.#note = note;
-    this.#deaths = plan.rules.map((_, index) => diedBefore[index] ?? 0);
+    this.#recordFiring = recordFiring;
+    this.#crashes = plan.rules.map((_, index) => priorCrashes[index] ?? 0);
   }
 
-  /** How much later than the others `robot` begins its first life. Asked for once. */
+  /** Returns the delay before the first start of `robot`. Call once per robot. */
   lateStartMs(robot: number): number {
     return this.#sumMs(this.#late, (robotRule) => robotRule.applies(robot, 0));
   }
 
-  /** How long `robot` takes until it handles what has come now. */
+  /** Returns the processing delay for a tick or message that reaches `robot` now. */
   slowMs(robot: number, sinceStartMs: number): number {
     return this.#sumMs(this.#slow, (robotRule) => robotRule.applies(robot, sinceStartMs));
   }
 
   /**
-   * Whether `robot`, which begins another life now, dies soon: as the first crash loop says that it
-   * is in. The death that began the loop is in the schedule.
+   * Returns the next crash of a restarting robot that is in a crash loop. The first matching loop
+   * wins. The crash that starts a loop comes from the schedule instead.
    */
-  deathAfterStart(robot: number, sinceStartMs: number): Death | undefined {
+  crashAfterStart(robot: number, sinceStartMs: number): PendingCrash | undefined {
     for (const { robotRule, first } of this.#loops) {
       if (first === undefined || first.robot !== robot || sinceStartMs < first.atMs) continue;
       const { ruleKey, index, rule } = robotRule;
-      const start = this.#deaths[index]!;
+      const start = this.#crashes[index]!;
       if (start >= rule.times || !robotRule.applies(robot, sinceStartMs)) continue;
-      this.#died(index);
+      this.#recordCrash(index);
       this.#draws.select(ruleKey, LOOP_DRAWS + start);
       return { afterMs: this.#draws.next() * rule.downMs, downMs: rule.downMs };
     }
     return undefined;
   }
 
-  /** Whether `robot`, which has just sent its claim, dies before it knows the answer. */
-  diesAtClaim(robot: number, sinceStartMs: number): boolean {
-    return this.#dies(this.#atClaim, robot, sinceStartMs);
+  /** Returns whether `robot` crashes between sending its claim and receiving the response. */
+  crashesAtClaim(robot: number, sinceStartMs: number): boolean {
+    return this.#shouldCrash(this.#atClaim, robot, sinceStartMs);
   }
 
-  /** Whether `robot`, which has written half of its file, dies. */
-  diesAtWrite(robot: number, sinceStartMs: number): boolean {
-    return this.#dies(this.#atWrite, robot, sinceStartMs);
+  /** Returns whether `robot` crashes halfway through writing the output file. */
+  crashesAtWrite(robot: number, sinceStartMs: number): boolean {
+    return this.#shouldCrash(this.#atWrite, robot, sinceStartMs);
   }
 
-  #dies(
+  #shouldCrash(
     rules: readonly RobotRule<RuleOf<"crash-at-claim" | "crash-at-write">>[],
     robot: number,
     sinceStartMs: number,
@@ -113,15 +112,15 @@ export class LifecycleFaults {
     const due = rules.find(
       (robotRule) =>
         robotRule.applies(robot, sinceStartMs) &&
-        this.#deaths[robotRule.index]! < robotRule.rule.times,
+        this.#crashes[robotRule.index]! < robotRule.rule.times,
     );
-    if (due !== undefined) this.#died(due.index);
+    if (due !== undefined) this.#recordCrash(due.index);
     return due !== undefined;
   }
 
-  #died(index: number): void {
-    this.#deaths[index]! += 1;
-    this.#note(index);
+  #recordCrash(index: number): void {
+    this.#crashes[index]! += 1;
+    this.#recordFiring(index);
   }
 
   #sumMs<R extends RuleOf<"slow" | "late-start">>(
@@ -131,14 +130,14 @@ export class LifecycleFaults {
     let sumMs = 0;
     for (const robotRule of rules) {
       if (!applies(robotRule) || robotRule.rule.delayMs === 0) continue;
-      this.#note(robotRule.index);
+      this.#recordFiring(robotRule.index);
       sumMs += robotRule.rule.delayMs;
     }
     return sumMs;
   }
 }
 
-/** A crash loop and the death that begins it, unless its window ends before. */
+/** A crash loop and its initial crash, which is absent if the time window ends first. */
 interface Loop {
   readonly robotRule: RobotRule<RuleOf<"crash-loop">>;
   readonly first: ProcessFault | undefined;

@@ -1,5 +1,5 @@
 /**
- * A fault plan in one robot's own process.
+ * Tests fault injection inside a robot process.
  *
  * @module
  */
@@ -34,7 +34,7 @@ async function fixture(...rules: Rule[]) {
       seed: "7",
       robot: R1,
       generation: 1,
-      places: [R1, R2],
+      slots: [R1, R2],
       startedAtMs: monotonicNowMs(),
       redis,
       keys,
@@ -50,8 +50,8 @@ async function fixture(...rules: Rule[]) {
 
 const won = async (): Promise<ClaimOutcome> => "won";
 
-/** Catches the kill of this very process. */
-function deaths(): string[] {
+/** Mocks `process.kill` and returns the recorded calls. */
+function mockKill(): string[] {
   const killed: string[] = [];
   vi.spyOn(process, "kill").mockImplementation((pid, signal) => {
     killed.push(`${pid === process.pid} ${signal}`);
@@ -60,7 +60,7 @@ function deaths(): string[] {
   return killed;
 }
 
-test("its clock is off, and right again when the rule's time is over", async () => {
+test("skews the clock until the clock-skew rule expires", async () => {
   const { make, fired } = await fixture({ kind: "clock-skew", skewMs: -3_600_000, untilMs: 5000 });
   const faults = make();
   expect(monotonicNowMs() - faults.now()).toBeCloseTo(3_600_000, -2);
@@ -70,19 +70,19 @@ test("its clock is off, and right again when the rule's time is over", async () 
   expect(Math.abs(monotonicNowMs() - later.now())).toBeLessThan(100);
 });
 
-test("a robot that joined without a place is hit by rules about all", async () => {
+test("applies untargeted rules to a robot that joined without a slot", async () => {
   const { make, fired } = await fixture({ kind: "slow", delayMs: 5 });
   expect(make({ robot: robotId("guest") }).slowMs()).toBe(5);
   expect(fired).toEqual([1]);
 });
 
-test("ticks are left out, doubled and late", async () => {
+test("drops, duplicates and delays ticks", async () => {
   const lost = await fixture({ kind: "tick-loss", rate: 1 });
   const tick = vi.fn<() => void>();
   lost.make().tick(tick);
   expect(tick).not.toHaveBeenCalled();
-  const doubled = await fixture({ kind: "tick-burst", rate: 1, copies: 2 });
-  doubled.make().tick(tick);
+  const duplicated = await fixture({ kind: "tick-burst", rate: 1, copies: 2 });
+  duplicated.make().tick(tick);
   expect(tick).toHaveBeenCalledTimes(3);
   const late = await fixture({ kind: "tick-jitter", jitterMs: 20 });
   const faults = late.make();
@@ -93,62 +93,62 @@ test("ticks are left out, doubled and late", async () => {
   faults.close();
   await new Promise((resolve) => setTimeout(resolve, 40));
   expect(tick).toHaveBeenCalledTimes(4);
-  expect([lost.fired, doubled.fired, late.fired]).toEqual([[1], [1], [2]]);
+  expect([lost.fired, duplicated.fired, late.fired]).toEqual([[1], [1], [2]]);
 });
 
-test("a claim whose answer gets lost has been made", async () => {
+test("sends the claim but drops the response under claim-reply-loss", async () => {
   const { make, fired } = await fixture({ kind: "claim-reply-loss", rate: 1 });
-  const ask = vi.fn<() => Promise<ClaimOutcome>>(won);
-  await expect(make().claim(ask)).rejects.toThrow(/answer to the claim got lost/);
-  expect(ask).toHaveBeenCalledOnce();
+  const send = vi.fn<() => Promise<ClaimOutcome>>(won);
+  await expect(make().claim(send)).rejects.toThrow(/claim response was lost/);
+  expect(send).toHaveBeenCalledOnce();
   expect(fired).toEqual([1]);
 });
 
-test("an answer comes late", async () => {
+test("delays the claim response under claim-delay", async () => {
   const { make } = await fixture({ kind: "claim-delay", delayMs: 50 });
   const beforeMs = performance.now();
   expect(await make().claim(won)).toBe("won");
   expect(performance.now() - beforeMs).toBeGreaterThanOrEqual(49);
 });
 
-test("while the store is away no claim reaches it, and afterwards it does", async () => {
+test("blocks claims during a store outage and allows them afterward", async () => {
   const outage = { kind: "store-outage", everyMs: 1000, forMs: 1000, untilMs: 5000 } as const;
   const { make, fired } = await fixture(outage);
-  const ask = vi.fn<() => Promise<ClaimOutcome>>(won);
+  const send = vi.fn<() => Promise<ClaimOutcome>>(won);
   const faults = make();
-  await expect(faults.claim(ask)).rejects.toThrow(/the store is away/);
-  expect(() => faults.reach()).toThrow(/the store is away/);
-  expect(ask).not.toHaveBeenCalled();
+  await expect(faults.claim(send)).rejects.toThrow(/the store is unavailable/);
+  expect(() => faults.checkReachable()).toThrow(/the store is unavailable/);
+  expect(send).not.toHaveBeenCalled();
   expect(fired).toEqual([2]);
-  expect(await make({ startedAtMs: monotonicNowMs() - 6000 }).claim(ask)).toBe("won");
+  expect(await make({ startedAtMs: monotonicNowMs() - 6000 }).claim(send)).toBe("won");
 });
 
-test("the disk is full", async () => {
+test("throws ENOSPC under write-error", async () => {
   const { make } = await fixture({ kind: "write-error", rate: 1 });
   expect(() => make().openFile()).toThrow(expect.objectContaining({ code: "ENOSPC" }));
 });
 
-test("dies after its claim, as often as the rule says, over all lives and robots", async () => {
+test("limits crash-at-claim to the configured count across all robots and generations", async () => {
   const { make, fired } = await fixture({ kind: "crash-at-claim", times: 2 });
-  const killed = deaths();
+  const killed = mockKill();
   const report = vi.fn<() => Promise<void>>(async () => {});
   void make({ report }).claim(won);
   await eventually(() => killed.length === 1);
-  // It says so before.
+  // The fault is reported before the crash.
   expect(report).toHaveBeenCalledOnce();
   void make({ robot: R2, report }).claim(won);
   await eventually(() => killed.length === 2);
   expect(await make({ generation: 2 }).claim(won)).toBe("won");
   expect(killed).toEqual(["true SIGKILL", "true SIGKILL"]);
   expect(fired).toEqual([2]);
-  // Another plan counts by itself.
+  // A new plan version has its own crash count.
   void make({ version: "v2" }).claim(won);
   await eventually(() => killed.length === 3);
 });
 
-test("dies also when its last words do not get out, and not where no rule says so", async () => {
+test("crashes only the targeted robot, even if reporting the fault fails", async () => {
   const { make } = await fixture({ kind: "crash-at-write", times: 1, robots: ["r2"] });
-  const killed = deaths();
+  const killed = mockKill();
   await make().halfWritten();
   expect(await make({ robot: R2 }).claim(won)).toBe("won");
   expect(killed).toEqual([]);
@@ -156,7 +156,7 @@ test("dies also when its last words do not get out, and not where no rule says s
   await eventually(() => killed.length === 1);
 });
 
-test("late starts are for those that the rule names", async () => {
+test("delays the start of only the robots that the rule targets", async () => {
   const { make, fired } = await fixture({ kind: "late-start", delayMs: 300, robots: ["r2"] });
   expect([make().lateStartMs(), make({ robot: R2 }).lateStartMs()]).toEqual([0, 300]);
   expect(fired).toEqual([1]);

@@ -1,18 +1,18 @@
 /**
- * Where a run's results lie, as its processes agree on through Redis.
+ * Resolves a run's results directory from the name that its processes share through Redis.
  *
  * @module
  */
 import { resolve } from "node:path";
 import type { RunName } from "./keys.ts";
 
-/** Names below the folder for results, and nowhere else. */
+/** Matches a single path segment, which prevents path traversal. */
 const PLAIN_NAME = /^[A-Za-z0-9][\w.-]*$/;
 
 /**
- * Where the results of a run are on this machine.
+ * Returns the local results directory of a run.
  *
- * @param folder From Redis, so it must not lead outside of `dir`.
+ * @param directory Untrusted name from Redis. It is ignored if it could escape `dir`.
  */
 export function resultDirectory(dir: string, run: RunName, directory: string = run): string {
   return resolve(dir, PLAIN_NAME.test(directory) ? directory : run);

@@ -1,5 +1,5 @@
 /**
- * A run in Redis: what is there is never overwritten by what others remember.
+ * Tests RunStore, in particular that restoring after data loss never overwrites existing data.
  *
  * @module
  */
@@ -17,12 +17,15 @@ import { RUN_CONFIG } from "../../support/run_config.ts";
 
 const [R1, R2] = [robotId("r1"), robotId("r2")];
 
-/** Times cross to Redis and back, each way right to half of a round trip. */
-const SLOW_MS = 2000;
+/**
+ * Tolerance for timestamps, since each conversion to or from Redis time is only accurate to half a
+ * round trip.
+ */
+const TOLERANCE_MS = 2000;
 const near = (timeMs: number): unknown =>
-  expect.toSatisfy((given: number) => Math.abs(given - timeMs) < SLOW_MS);
+  expect.toSatisfy((given: number) => Math.abs(given - timeMs) < TOLERANCE_MS);
 
-const LIVING: RosterEntry = { host: "here", pid: 7, generation: 1, state: "running" };
+const RUNNING: RosterEntry = { host: "here", pid: 7, generation: 1, state: "running" };
 const LOSSY: FaultPlan = { rules: [{ kind: "loss", rate: 0.5 }] };
 
 async function open(url = redisUrl): Promise<Redis> {
@@ -36,13 +39,13 @@ async function freshStore(): Promise<RunStore> {
   return new RunStore(await open(), freshRun());
 }
 
-/** A Redis that has lost its memory of the run. */
-async function forget(store: RunStore): Promise<void> {
+/** Deletes the run's keys to simulate data loss. */
+async function loseData(store: RunStore): Promise<void> {
   const { run, shares, roster, generations, faults } = store.keys;
   await store.redis.del(run, shares, roster, generations, faults);
 }
 
-test("a name can be taken once, however many try", async () => {
+test("exactly one of several concurrent create() calls succeeds", async () => {
   const store = await freshStore();
   const taken = await Promise.all(
     Array.from({ length: 10 }, (_, i) => store.create({ ...RUN_CONFIG, seed: `${i}` })),
@@ -53,12 +56,12 @@ test("a name can be taken once, however many try", async () => {
   expect(state).toBe("dealing");
 });
 
-test("describes what was created, and nothing where nothing is", async () => {
+test("describe() returns undefined before creation and the run afterward", async () => {
   const store = await freshStore();
   expect(await store.describe()).toBeUndefined();
   await store.create(RUN_CONFIG);
   const startedAtMs = await store.open();
-  expect(Math.abs(startedAtMs - monotonicNowMs())).toBeLessThan(SLOW_MS);
+  expect(Math.abs(startedAtMs - monotonicNowMs())).toBeLessThan(TOLERANCE_MS);
   expect(await store.describe()).toMatchObject({
     config: RUN_CONFIG,
     state: "running",
@@ -66,41 +69,41 @@ test("describes what was created, and nothing where nothing is", async () => {
   });
 });
 
-test("a store stands for the run that it has seen first, not for a later one of that name", async () => {
+test("a store reports its run as stopped once a later run reuses the name", async () => {
   const first = await freshStore();
   await first.create(RUN_CONFIG);
   await first.open();
   const later = new RunStore(first.redis, first.run);
-  await forget(first);
+  await loseData(first);
   await later.create({ ...RUN_CONFIG, seed: "later" });
   await later.open();
-  expect((await first.pulse()).state).toBe("stopped");
+  expect((await first.poll()).state).toBe("stopped");
   expect((await first.describe())!.state).toBe("stopped");
   expect(await first.end("won", { winner: "r1" })).toEqual({ changed: false, state: "stopped" });
-  expect((await later.pulse()).state).toBe("running");
+  expect((await later.poll()).state).toBe("running");
 });
 
-test("shares come back byte by byte", async () => {
+test("round-trips binary shares unchanged", async () => {
   const store = await freshStore();
   const bytes = Uint8Array.from({ length: 256 }, (_, i) => i);
-  await store.deal(new Map([[R1, bytes]]));
+  await store.storeShares(new Map([[R1, bytes]]));
   expect(Uint8Array.from((await store.share(R1))!)).toEqual(bytes);
   expect(await store.share(R2)).toBeUndefined();
 });
 
-test("a deal that Redis has no memory for is an error", async () => {
+test("storeShares() rejects when Redis is out of memory", async () => {
   const { url } = await startRedis();
   const redis = await open(url);
   const store = new RunStore(redis, freshRun());
   await redis.config("SET", "maxmemory", "1");
-  await expect(store.deal(new Map([[R1, new Uint8Array(1000)]]))).rejects.toThrow(/OOM/);
+  await expect(store.storeShares(new Map([[R1, new Uint8Array(1000)]]))).rejects.toThrow(/OOM/);
 });
 
-test("restoring puts back what is missing and never changes what is there", async () => {
+test("restore() adds missing data without overwriting existing data", async () => {
   const store = await freshStore();
   await store.create(RUN_CONFIG);
   const startedAtMs = await store.open();
-  await store.deal(new Map([[R1, Buffer.from("first")]]));
+  await store.storeShares(new Map([[R1, Buffer.from("first")]]));
   await store.end("won");
   const other = {
     config: { ...RUN_CONFIG, seed: "other" },
@@ -118,39 +121,39 @@ test("restoring puts back what is missing and never changes what is there", asyn
   expect((await store.share(R2))?.toString()).toBe("of r2");
 });
 
-test("what one process restores after Redis lost its memory another finds", async () => {
+test("restore() recreates a lost run with a new epoch", async () => {
   const store = await freshStore();
   await store.create(RUN_CONFIG);
   await store.open();
   const run = (await store.describe())!;
-  await forget(store);
-  expect((await store.pulse()).state).toBeUndefined();
+  await loseData(store);
+  expect((await store.poll()).state).toBeUndefined();
   const epoch = await store.restore(run, new Map([[R1, Buffer.from("share")]]));
   expect(await store.describe()).toEqual({ ...run, epoch, startedAtMs: near(run.startedAtMs) });
-  const pulse = { state: "running", epoch, faultsVersion: undefined, robots: [R1] };
-  expect(await store.pulse()).toEqual(pulse);
+  const expected = { state: "running", epoch, faultsVersion: undefined, robots: [R1] };
+  expect(await store.poll()).toEqual(expected);
   expect(epoch).not.toBe(run.epoch);
-  // Whoever comes later adds what it knows, and finds the epoch that has begun.
+  // A later restore adds its own data and keeps the new epoch.
   expect(await store.restore(run, new Map([[R2, Buffer.from("other")]]))).toBe(epoch);
   expect((await store.share(R2))?.toString()).toBe("other");
 });
 
-test("lost data is noticed until everything has been restored", async () => {
+test("hasLostData() stays true until a restore succeeds", async () => {
   const store = await freshStore();
   await store.create(RUN_CONFIG);
   const run = (await store.describe())!;
-  const hasLostData = async () => store.hasLostData((await store.pulse()).epoch);
+  const hasLostData = async () => store.hasLostData((await store.poll()).epoch);
   expect(await hasLostData()).toBe(false);
-  await forget(store);
+  await loseData(store);
   expect(await hasLostData()).toBe(true);
-  const failing = store.restore(run, new Map(), () => Promise.reject(new Error("no more")));
-  await expect(failing).rejects.toThrow("no more");
+  const failing = store.restore(run, new Map(), () => Promise.reject(new Error("restore failed")));
+  await expect(failing).rejects.toThrow("restore failed");
   expect(await hasLostData()).toBe(true);
   await store.restore(run, new Map());
   expect(await hasLostData()).toBe(false);
 });
 
-test("boots count up, and no two callers get the same", async () => {
+test("concurrent nextGeneration() calls return distinct consecutive numbers", async () => {
   const store = await freshStore();
   const generations = await Promise.all(
     Array.from({ length: 20 }, () => store.nextGeneration(R1, 0)),
@@ -161,13 +164,13 @@ test("boots count up, and no two callers get the same", async () => {
   expect(await store.nextGeneration(R2, 0)).toBe(1);
 });
 
-test("a generation is above what the caller knows, also after Redis lost its memory", async () => {
+test("nextGeneration() exceeds the caller's last generation after data loss", async () => {
   const store = await freshStore();
   for (let i = 0; i < 5; i++) await store.nextGeneration(R1, 0);
-  await forget(store);
+  await loseData(store);
   expect(await store.nextGeneration(R1, 5)).toBe(6);
   expect(await store.nextGeneration(R1, 6)).toBe(7);
-  await forget(store);
+  await loseData(store);
   const generations = await Promise.all(
     Array.from({ length: 10 }, () => store.nextGeneration(R1, 7)),
   );
@@ -175,24 +178,24 @@ test("a generation is above what the caller knows, also after Redis lost its mem
   expect(Math.min(...generations)).toBeGreaterThan(7);
 });
 
-test("a robot without a share joins once under its name", async () => {
+test("addRobot() registers a name only once", async () => {
   const store = await freshStore();
-  await store.deal(new Map([[R1, Buffer.from("share")]]));
-  expect(await store.addRobot(R2, LIVING)).toBe(true);
-  expect(await store.addRobot(R2, { ...LIVING, host: "elsewhere" })).toBe(false);
-  expect(await store.roster()).toEqual(new Map([[R2, LIVING]]));
-  expect((await store.places()).sort()).toEqual([R1, R2]);
-  expect((await store.pulse()).robots).toEqual([R1, R2]);
+  await store.storeShares(new Map([[R1, Buffer.from("share")]]));
+  expect(await store.addRobot(R2, RUNNING)).toBe(true);
+  expect(await store.addRobot(R2, { ...RUNNING, host: "elsewhere" })).toBe(false);
+  expect(await store.roster()).toEqual(new Map([[R2, RUNNING]]));
+  expect((await store.slots()).sort()).toEqual([R1, R2]);
+  expect((await store.poll()).robots).toEqual([R1, R2]);
 });
 
-test("names that no robot can have are nobody", async () => {
+test("ignores invalid robot names stored in Redis", async () => {
   const store = await freshStore();
   await store.redis.hset(store.keys.shares, "no name", "x", "r1", "x");
-  expect(await store.places()).toEqual([R1]);
-  expect((await store.pulse()).robots).toEqual([R1]);
+  expect(await store.slots()).toEqual([R1]);
+  expect((await store.poll()).robots).toEqual([R1]);
 });
 
-test("each plan has a version of its own, also one that was in force before", async () => {
+test("assigns a new version on every setFaults(), even for a repeated plan", async () => {
   const store = await freshStore();
   expect(await store.faults()).toEqual({ version: undefined, plan: { rules: [] } });
   const versions = new Set<string | undefined>();
@@ -200,17 +203,17 @@ test("each plan has a version of its own, also one that was in force before", as
     await store.setFaults(plan);
     const { version, plan: found } = await store.faults();
     expect(found).toEqual(plan);
-    expect((await store.pulse()).faultsVersion).toBe(version);
+    expect((await store.poll()).faultsVersion).toBe(version);
     versions.add(version);
   }
   expect(versions.size).toBe(3);
 });
 
-test("a plan is restored where it was forgotten, never over a newer one", async () => {
+test("restoreFaults() restores a lost plan but never replaces a newer one", async () => {
   const store = await freshStore();
   await store.setFaults(LOSSY);
   const { version } = await store.faults();
-  await forget(store);
+  await loseData(store);
   await store.restoreFaults(undefined, { rules: [] });
   expect((await store.faults()).version).toBeUndefined();
   await store.restoreFaults(version, LOSSY);
@@ -220,20 +223,20 @@ test("a plan is restored where it was forgotten, never over a newer one", async 
   expect((await store.faults()).plan).toEqual({ rules: [] });
 });
 
-test("a heartbeat without a connection is an error, not a run that was forgotten", async () => {
+test("poll() rejects on a closed connection instead of reporting data loss", async () => {
   const store = await freshStore();
   await store.create(RUN_CONFIG);
   await close(store.redis);
-  await expect(store.pulse()).rejects.toThrow(Error);
+  await expect(store.poll()).rejects.toThrow(Error);
 });
 
-test("touches no key outside the run", async () => {
+test("writes no keys outside the run prefix", async () => {
   const { url } = await startRedis();
   const store = new RunStore(await open(url), freshRun());
   await store.create(RUN_CONFIG);
   await store.open();
-  await store.deal(new Map([[R1, Buffer.from("x")]]));
-  await store.setRoster(R1, LIVING);
+  await store.storeShares(new Map([[R1, Buffer.from("x")]]));
+  await store.setRoster(R1, RUNNING);
   await store.setFaults(LOSSY);
   await store.nextGeneration(R1, 0);
   const keys = await store.redis.keys("*");
@@ -241,7 +244,7 @@ test("touches no key outside the run", async () => {
   expect(keys.filter((key) => !key.startsWith(store.keys.prefix))).toEqual([]);
 });
 
-test("a run ends once: whoever comes later learns how", async () => {
+test("end() keeps the first outcome and returns it to later callers", async () => {
   const store = await freshStore();
   await store.create(RUN_CONFIG);
   await store.open();
@@ -254,7 +257,7 @@ test("a run ends once: whoever comes later learns how", async () => {
   expect(fields["reason"]).toBeUndefined();
 });
 
-test("a plan that cannot be used is told from none", async () => {
+test("faults() distinguishes an invalid plan from a missing plan", async () => {
   const store = await freshStore();
   expect((await store.faults()).plan).toEqual({ rules: [] });
   for (const plan of ["{", "{}", '{"rules":[null]}', '{"rules":[{"kind":"loss","from":"r1"}]}']) {

@@ -21,7 +21,7 @@ async function open(url: string, options: ConnectOptions = {}): Promise<Redis> {
   return redis;
 }
 
-/** What `promise` rejects with, and after how many milliseconds. */
+/** Returns the error that `promise` rejects with and the elapsed milliseconds. */
 async function failure(promise: Promise<unknown>): Promise<{ error: Error; ms: number }> {
   const beforeMs = performance.now();
   try {
@@ -29,55 +29,59 @@ async function failure(promise: Promise<unknown>): Promise<{ error: Error; ms: n
   } catch (error) {
     return { error: error as Error, ms: performance.now() - beforeMs };
   }
-  throw new Error("it did not fail");
+  throw new Error("expected the promise to reject");
 }
 
-/** A way to Redis that can lose replies and be cut. */
-async function lossyWay(url: string) {
+/** Starts a TCP proxy to Redis that can drop replies and close connections. */
+async function startLossyProxy(url: string) {
   const { port } = parseRedisUrl(url);
   const sockets = new Set<Socket>();
-  const way = { url: "", deaf: false, cut: () => sockets.forEach((socket) => socket.destroy()) };
-  const server = createServer((near) => {
-    const far = connectTcp(port, "127.0.0.1");
-    for (const socket of [near, far]) sockets.add(socket.on("error", () => {}));
-    near.on("data", (data) => far.write(data));
-    far.on("data", (data) => way.deaf || near.write(data));
+  const proxy = {
+    url: "",
+    dropReplies: false,
+    disconnect: () => sockets.forEach((socket) => socket.destroy()),
+  };
+  const server = createServer((client) => {
+    const upstream = connectTcp(port, "127.0.0.1");
+    for (const socket of [client, upstream]) sockets.add(socket.on("error", () => {}));
+    client.on("data", (data) => upstream.write(data));
+    upstream.on("data", (data) => proxy.dropReplies || client.write(data));
   });
   await new Promise<void>((resolve) => {
     server.listen(0, "127.0.0.1", resolve);
   });
   onTestFinished(() => {
-    way.cut();
+    proxy.disconnect();
     server.close();
   });
-  way.url = `redis://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  return way;
+  proxy.url = `redis://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  return proxy;
 }
 
-describe("connect for commands", () => {
-  it("rejects an unanswered write at once when the connection is lost and never repeats it", async () => {
-    const way = await lossyWay(redisUrl);
-    const redis = await open(way.url);
+describe("connect (commands role)", () => {
+  it("rejects pending writes when the connection is lost and never resends them", async () => {
+    const proxy = await startLossyProxy(redisUrl);
+    const redis = await open(proxy.url);
     const other = await open(redisUrl);
     const key = freshRun();
-    way.deaf = true;
+    proxy.dropReplies = true;
     const single = failure(redis.xadd(key, "*", "n", "1"));
     const pipeline = redis.pipeline().xadd(key, "*", "n", "2").xadd(key, "*", "n", "3").exec();
     await eventually(async () => (await other.xlen(key)) === 3);
-    way.deaf = false;
-    way.cut();
+    proxy.dropReplies = false;
+    proxy.disconnect();
     const { error, ms } = await single;
     expect(error.name).toBe("MaxRetriesPerRequestError");
     expect(ms).toBeLessThan(BOUNDED_MS);
     for (const [failed] of (await pipeline) ?? []) expect(failed).toBeInstanceOf(Error);
     await whenReady(redis, READY_MS);
-    // A repeated write would be ahead of this one.
+    // A resent write would reach Redis before this one.
     await redis.xadd(key, "*", "n", "4");
     expect(await other.xlen(key)).toBe(4);
     await other.del(key);
   });
 
-  it("rejects what it cannot send instead of queueing it", async () => {
+  it("rejects commands while disconnected instead of queuing them", async () => {
     const redis = connect(redisUrl);
     onTestFinished(() => redis.disconnect());
     const { error } = await failure(redis.ping());
@@ -86,7 +90,7 @@ describe("connect for commands", () => {
     expect(await redis.ping()).toBe("PONG");
   });
 
-  it("gives up on a server that hangs, and goes on when it does", async () => {
+  it("times out while the server hangs and recovers when it resumes", async () => {
     const { url, pid } = await startRedis();
     const redis = await open(url, { commandTimeoutMs: 200 });
     process.kill(pid, "SIGSTOP");
@@ -98,7 +102,7 @@ describe("connect for commands", () => {
     expect(await redis.ping()).toBe("PONG");
   });
 
-  it("is back soon after its server is, and tells its owner about the errors", async () => {
+  it("reports connection errors and reconnects soon after the server restarts", async () => {
     const first = await startRedis();
     const errors: Error[] = [];
     const redis = await open(first.url, { onError: (error) => errors.push(error) });
@@ -113,30 +117,30 @@ describe("connect for commands", () => {
     expect(await redis.ping()).toBe("PONG");
   });
 
-  it("uses the database, the password and the name that it is given", async () => {
+  it("uses the configured database, password and connection name", async () => {
     const { port } = await startRedis({ password: "p@ss/w%rd" });
     const redis = await open(`redis://:p%40ss%2Fw%25rd@127.0.0.1:${port}/3`, { name: "tester" });
     expect(await redis.client("INFO")).toMatch(/ name=tester .* db=3 /);
   });
 });
 
-describe("connect for blocking reads", () => {
-  it("outlives a full BLOCK", async () => {
+describe("connect (blocking role)", () => {
+  it("does not time out during a maximum-length BLOCK", async () => {
     const redis = await open(redisUrl, { role: "blocking", blockMsMax: 100 });
     expect(await redis.xread("BLOCK", 100, "STREAMS", freshRun(), "$")).toBeNull();
   });
 
-  it("settles a read whose connection is lost", async () => {
-    const way = await lossyWay(redisUrl);
-    const redis = await open(way.url, { role: "blocking" });
+  it("rejects a blocking read when the connection is lost", async () => {
+    const proxy = await startLossyProxy(redisUrl);
+    const redis = await open(proxy.url, { role: "blocking" });
     const read = failure(redis.xread("BLOCK", 1_000, "STREAMS", freshRun(), "$"));
-    way.cut();
+    proxy.disconnect();
     expect((await read).error.name).toBe("MaxRetriesPerRequestError");
     await whenReady(redis, READY_MS);
     expect(await redis.xread("BLOCK", 10, "STREAMS", freshRun(), "$")).toBeNull();
   });
 
-  it("settles a read whose server has gone silent", async () => {
+  it("times out a blocking read when the server hangs", async () => {
     const { url, pid } = await startRedis();
     const redis = await open(url, { role: "blocking", blockMsMax: 100 });
     process.kill(pid, "SIGSTOP");
@@ -146,8 +150,8 @@ describe("connect for blocking reads", () => {
   });
 });
 
-describe("connect for BullMQ", () => {
-  it("waits for its server, however long that takes", async () => {
+describe("connect (bullmq role)", () => {
+  it("queues commands until the server is back", async () => {
     const first = await startRedis();
     const redis = await open(first.url, { role: "bullmq" });
     process.kill(first.pid, "SIGKILL");
@@ -162,7 +166,7 @@ describe("connect for BullMQ", () => {
 });
 
 describe("whenReady", () => {
-  it("says why it is not", async () => {
+  it("rejects with the last connection error on timeout", async () => {
     const redis = connect("redis://127.0.0.1:1");
     onTestFinished(() => redis.disconnect());
     const { error, ms } = await failure(whenReady(redis, 200));
@@ -170,7 +174,7 @@ describe("whenReady", () => {
     expect(ms).toBeLessThan(BOUNDED_MS);
   });
 
-  it("does not wait for a connection that is closed", async () => {
+  it("rejects immediately if the client is closed", async () => {
     const redis = await open(redisUrl);
     await close(redis);
     const { ms } = await failure(whenReady(redis, READY_MS));
@@ -179,7 +183,7 @@ describe("whenReady", () => {
 });
 
 describe("close", () => {
-  it("waits for the replies that are on their way", async () => {
+  it("waits for in-flight replies", async () => {
     const redis = await open(redisUrl);
     const key = freshRun();
     const replies = [redis.set(key, "1", "EX", 10), redis.get(key)];
@@ -208,7 +212,7 @@ describe("close", () => {
     expect(redis.status).toBe("end");
   });
 
-  it("rejects what waits between two attempts", async () => {
+  it("rejects queued commands when called between reconnect attempts", async () => {
     const redis = connect("redis://127.0.0.1:1", { role: "bullmq" });
     const waiting = failure(redis.ping());
     await eventually(() => redis.status === "reconnecting");
@@ -217,7 +221,7 @@ describe("close", () => {
     expect((await waiting).error.message).toBe("Connection is closed.");
   });
 
-  it("works before there is a connection", async () => {
+  it("closes a client that has never connected", async () => {
     const redis = connect("redis://127.0.0.1:1");
     await close(redis);
     expect(redis.status).toBe("end");
@@ -225,31 +229,31 @@ describe("close", () => {
 });
 
 describe("rediss://", () => {
-  it("needs the authority and, where the server asks, the client's certificate", async (context) => {
+  it("requires a trusted CA, and a client certificate if the server requests one", async (context) => {
     const { cert, key } = selfSigned(context);
-    // Not every Redis is built with TLS, so it ends in front of it.
+    // Terminate TLS in a proxy, because not every Redis build supports it.
     const pem = readFileSync(cert);
     const settings = { cert: pem, key: readFileSync(key), ca: pem, requestCert: true };
-    const door = createTlsServer(settings, (near) => {
-      const far = connectTcp(parseRedisUrl(redisUrl).port, "127.0.0.1");
-      for (const socket of [near, far]) socket.on("error", () => {});
-      near.pipe(far).pipe(near);
+    const tlsProxy = createTlsServer(settings, (client) => {
+      const upstream = connectTcp(parseRedisUrl(redisUrl).port, "127.0.0.1");
+      for (const socket of [client, upstream]) socket.on("error", () => {});
+      client.pipe(upstream).pipe(client);
     });
     await new Promise<void>((resolve) => {
-      door.listen(0, "127.0.0.1", resolve);
+      tlsProxy.listen(0, "127.0.0.1", resolve);
     });
-    onTestFinished(() => void door.close());
-    const url = `rediss://127.0.0.1:${(door.address() as AddressInfo).port}`;
+    onTestFinished(() => void tlsProxy.close());
+    const url = `rediss://127.0.0.1:${(tlsProxy.address() as AddressInfo).port}`;
     const all = { HEARSAY_REDIS_CA: cert, HEARSAY_REDIS_CERT: cert, HEARSAY_REDIS_KEY: key };
     expect(await (await open(url, { env: all })).ping()).toBe("PONG");
 
     await expect(probe(url, 5_000, {})).rejects.toThrow(
-      "its certificate is not signed by an authority that is trusted here: name the authority's file in HEARSAY_REDIS_CA",
+      "the certificate is not signed by a trusted authority; set HEARSAY_REDIS_CA to the CA file",
     );
     await expect(probe(url, 5_000, { HEARSAY_REDIS_CA: cert })).rejects.toThrow(
       /HEARSAY_REDIS_CERT and HEARSAY_REDIS_KEY|was reset/,
     );
-    await expect(probe(url.replace("rediss", "redis"), 5_000)).rejects.toThrow("write rediss://");
+    await expect(probe(url.replace("rediss", "redis"), 5_000)).rejects.toThrow("use rediss://");
 
     const untrusted = connect(url, { env: {} });
     onTestFinished(() => untrusted.disconnect());
@@ -261,13 +265,10 @@ describe("rediss://", () => {
     expect(error.message).toMatch(/certificate required|ECONNRESET|handshake/i);
   });
 
-  it("says which file is missing", () => {
+  it("throws an error that identifies a missing TLS file", () => {
     const env = { HEARSAY_REDIS_CA: "/nonexistent/ca.pem" };
     expect(() => connect("rediss://127.0.0.1:1", { env })).toThrow(
-      new UserError(
-        "cannot read the file that HEARSAY_REDIS_CA names: /nonexistent/ca.pem: ENOENT",
-        2,
-      ),
+      new UserError("cannot read the HEARSAY_REDIS_CA file /nonexistent/ca.pem: ENOENT", 2),
     );
     const half = { HEARSAY_REDIS_CERT: import.meta.filename };
     expect(() => connect("rediss://127.0.0.1:1", { env: half })).toThrow("HEARSAY_REDIS_KEY");
@@ -284,7 +285,7 @@ describe("parseRedisUrl", () => {
       { host: "h", username: "u", password: "p@", port: 6379, db: 0, tls: false },
     ],
     ["redis://:100%@h", { host: "h", password: "100%", port: 6379, db: 0, tls: false }],
-    // As providers hand them out, and as they are copied.
+    // URL forms used by hosting providers, and copy-and-paste artifacts.
     ["redis://:p@s/w?r#1@h:7/", { host: "h", password: "p@s/w?r#1", port: 7, db: 0, tls: false }],
     ["redis://h?family=0&commandTimeout=0", { host: "h", port: 6379, db: 0, tls: false }],
     ["rediss://h/1/?ssl_cert_reqs=none", { host: "h", port: 6379, db: 1, tls: true }],
@@ -292,7 +293,7 @@ describe("parseRedisUrl", () => {
     ["redis://h?sslmode=disable", { host: "h", port: 6379, db: 0, tls: false }],
     ["redis+tls://h", { host: "h", port: 6379, db: 0, tls: true }],
     [' "redis://h?db=3" \n', { host: "h", port: 6379, db: 3, tls: false }],
-  ])("takes %s", (url, address) => {
+  ])("parses %s", (url, address) => {
     expect(parseRedisUrl(url)).toEqual(address);
   });
 
@@ -303,7 +304,7 @@ describe("parseRedisUrl", () => {
     "redis+sentinel://h",
     "redis://h:99999",
     "/tmp/sock",
-  ])("refuses %s", (url) => {
+  ])("rejects %s", (url) => {
     expect(() => parseRedisUrl(url)).toThrow(UserError);
   });
 });
@@ -315,7 +316,7 @@ describe("redactRedisUrl", () => {
     ["redis://:hun@ter2/hunter2#hunter2@h?tls=1", "rediss://h"],
     ["user:hunter2@h", "redis://(unreadable)"],
     ["hunter2", "redis://(unreadable)"],
-  ])("shows %s as %s", (url, shown) => {
-    expect(redactRedisUrl(url)).toBe(shown);
+  ])("redacts %s to %s", (url, redacted) => {
+    expect(redactRedisUrl(url)).toBe(redacted);
   });
 });

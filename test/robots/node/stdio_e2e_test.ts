@@ -1,6 +1,4 @@
-/**
- * Goal: a node as a process loses nothing, says what is wrong, and ends when it should.
- */
+/** Tests nodes running on stdin and stdout: delivery, error reporting and shutdown. */
 import { PassThrough } from "node:stream";
 import { describe, expect, it } from "vitest";
 
@@ -9,16 +7,16 @@ import type { Node } from "../../../robots/node/node.ts";
 import { OptionsError } from "../../../robots/node/options_error.ts";
 import { runOnStdio } from "../../../robots/node/stdio.ts";
 import { eventually } from "../../support/eventually.ts";
-import { INIT, Slow, startNode, turn } from "./fixture.ts";
+import { INIT, ManualStream, startNode, turn } from "./fixture.ts";
 
 const ECHO = `export default (node) => {
   node.on("echo", ({ body }) => ({ type: "echo_ok", echo: body.echo }));
 };`;
 
-describe("a node on stdin and stdout", () => {
-  it("answers, and ends with its input, the last line cut short or not", async () => {
+describe("runOnStdio", () => {
+  it("responds to an unterminated last line and exits when stdin closes", async () => {
     const node = startNode(ECHO);
-    node.tell(INIT);
+    node.send(INIT);
     node.child.stdin.end('{"src":"c1","dest":"n1","body":{"type":"echo","msg_id":2,"echo":"hä"}}');
     expect(await node.closed).toBe(0);
     expect(node.stdout()).toBe(
@@ -28,9 +26,9 @@ describe("a node on stdin and stdout", () => {
     expect(node.stderr()).toBe("");
   });
 
-  it("understands characters that come in pieces", async () => {
+  it("decodes multibyte characters split across chunks", async () => {
     const node = startNode(ECHO);
-    node.tell(INIT);
+    node.send(INIT);
     await eventually(() => node.bodies().length === 1);
     const body = { type: "echo", msg_id: 2, echo: "ä€😀" };
     const bytes = Buffer.from(JSON.stringify({ src: "c1", dest: "n1", body }) + "\n");
@@ -41,35 +39,35 @@ describe("a node on stdin and stdout", () => {
     expect(node.bodies()[1]).toEqual({ type: "echo_ok", echo: "ä€😀", in_reply_to: 2 });
   });
 
-  it("names a bad line and goes on", async () => {
+  it("logs invalid lines and continues", async () => {
     const node = startNode(ECHO);
-    node.tell(INIT);
+    node.send(INIT);
     node.child.stdin.write('\ngarbage\n{"src":"c1"}\n');
-    node.tell({ type: "echo", msg_id: 2, echo: 1 });
+    node.send({ type: "echo", msg_id: 2, echo: 1 });
     node.child.stdin.end();
     expect(await node.closed).toBe(0);
     expect(node.bodies()).toHaveLength(2);
     const [first, second, ...more] = node.stderr().trimEnd().split("\n");
-    expect(first).toMatch(/^cannot use line 3 of stdin: Unexpected token .*: got "garbage"$/);
+    expect(first).toMatch(/^cannot parse line 3 of stdin: Unexpected token .*, got "garbage"$/);
     expect(second).toBe(
-      String.raw`cannot use line 4 of stdin: dest must be a string: got "{\"src\":\"c1\"}"`,
+      String.raw`cannot parse line 4 of stdin: dest must be a string, got "{\"src\":\"c1\"}"`,
     );
     expect(more).toEqual([]);
   });
 
-  it("loses nothing when its reader is slow", async () => {
+  it("loses no output when stdout is read slowly", async () => {
     const count = 20_000;
     const node = startNode(`export default (node) => {
-      let heard = 0;
+      let handled = 0;
       node.on("echo", ({ body }) => {
-        if (++heard === 1000) node.log("far");
+        if (++handled === 1000) node.log("far");
         return { type: "echo_ok", echo: body.echo };
       });
     };`);
     node.child.stdout.pause();
-    node.tell(INIT);
+    node.send(INIT);
     const echo = "x".repeat(1000);
-    for (let i = 2; i <= count; i++) node.tell({ type: "echo", msg_id: i, echo });
+    for (let i = 2; i <= count; i++) node.send({ type: "echo", msg_id: i, echo });
     node.child.stdin.end();
     await eventually(() => node.stderr() === "far\n");
     node.child.stdout.resume();
@@ -79,24 +77,24 @@ describe("a node on stdin and stdout", () => {
     );
   });
 
-  it("reads no more than it can answer", async () => {
+  it("pauses stdin while stdout has backpressure", async () => {
     const stdin = new PassThrough();
-    const stdout = new Slow();
-    let heard = 0;
+    const stdout = new ManualStream();
+    let handled = 0;
     const program = (node: Node): void =>
       node.on("echo", ({ body }) => {
-        heard += 1;
+        handled += 1;
         return { type: "echo_ok", echo: body.echo };
       });
     const ended = runOnStdio(program, { stdin, stdout, stderr: new PassThrough() });
-    const tell = async (body: Body): Promise<void> => {
+    const send = async (body: Body): Promise<void> => {
       stdin.write(`${JSON.stringify({ src: "c1", dest: "n1", body })}\n`);
       await turn();
     };
-    await tell(INIT);
+    await send(INIT);
     const echo = "x".repeat(2 ** 20);
-    for (let id = 2; id <= 5; id++) await tell({ type: "echo", msg_id: id, echo });
-    expect(heard).toBe(1);
+    for (let id = 2; id <= 5; id++) await send({ type: "echo", msg_id: id, echo });
+    expect(handled).toBe(1);
     stdin.end();
     let code: number | undefined;
     void ended.then((exitCode) => (code = exitCode));
@@ -104,34 +102,34 @@ describe("a node on stdin and stdout", () => {
       stdout.take();
       return code !== undefined;
     });
-    expect([code, heard]).toEqual([0, 4]);
+    expect([code, handled]).toEqual([0, 4]);
     const ids = stdout.writes.join("").match(/(?<="in_reply_to":)\d+/g);
     expect(ids).toEqual(["1", "2", "3", "4", "5"]);
   });
 
-  it("has a clock that runs, and chance", async () => {
+  it("provides a real clock, timers and randomness", async () => {
     const node = startNode(`export default async (node) => {
-      const beganMs = node.now();
+      const startMs = node.now();
       await node.sleep(20);
-      node.send("c1", { type: "told", ms: node.now() - beganMs, luck: node.random() });
+      node.send("c1", { type: "report", ms: node.now() - startMs, random: node.random() });
       let count = 0;
       node.every(5, () => {
         if (++count === 3) node.send("c1", { type: "thrice" });
       });
       node.after(1e12, () => node.log("too early"));
     };`);
-    node.tell(INIT);
+    node.send(INIT);
     await eventually(() => node.bodies().length === 3);
-    const [told, ready, thrice] = node.bodies();
-    expect(told!.ms).toBeGreaterThanOrEqual(19);
-    expect(told!.luck).toBeLessThan(1);
+    const [report, ready, thrice] = node.bodies();
+    expect(report!.ms).toBeGreaterThanOrEqual(19);
+    expect(report!.random).toBeLessThan(1);
     expect([ready!.type, thrice!.type]).toEqual(["init_ok", "thrice"]);
     expect(node.stderr()).toBe("");
   });
 });
 
-describe("the end of input", () => {
-  it("comes after what is being handled, whatever else goes on", async () => {
+describe("stdin closing", () => {
+  it("waits for running handlers but not for repeating timers", async () => {
     const node = startNode(`export default (node) => {
       node.every(10, () => {});
       node.on("slow", async () => {
@@ -139,108 +137,108 @@ describe("the end of input", () => {
         return { type: "slow_ok" };
       });
     };`);
-    node.tell(INIT);
-    node.tell({ type: "slow", msg_id: 2 });
+    node.send(INIT);
+    node.send({ type: "slow", msg_id: 2 });
     node.child.stdin.end();
     expect(await node.closed).toBe(0);
     expect(node.bodies()[1]).toEqual({ type: "slow_ok", in_reply_to: 2 });
   });
 
-  it("comes at once when there is none", async () => {
+  it("exits with 0 on empty input", async () => {
     const node = startNode(ECHO);
     node.child.stdin.end();
     expect(await node.closed).toBe(0);
   });
 });
 
-describe("a program that breaks", () => {
+describe("uncaught errors", () => {
   it.each([
     ["in a handler", 'node.on("go", () => { throw new Error("a bug"); });'],
     ["in a timer", 'node.on("go", () => void node.after(1, () => { throw new Error("a bug"); }));'],
-    ["in a promise of its own", 'node.on("go", () => void Promise.reject(new Error("a bug")));'],
+    ["in an unawaited promise", 'node.on("go", () => void Promise.reject(new Error("a bug")));'],
     [
-      "in a timer of its own",
+      "in a native timer",
       'node.on("go", () => void setTimeout(() => { throw new Error("a bug"); }));',
     ],
-  ])("%s tells where, and what it sent before has left", async (_where, line) => {
+  ])("prints the stack, flushes output and exits with 1 on an error %s", async (_where, line) => {
     const node = startNode(`export default (node) => {
-      for (let i = 0; i < 20_000; i++) node.send("c1", { type: "news", i });
+      for (let i = 0; i < 20_000; i++) node.send("c1", { type: "update", i });
       ${line}
     };`);
-    node.tell(INIT);
-    node.tell({ type: "go", msg_id: 2 });
+    node.send(INIT);
+    node.send({ type: "go", msg_id: 2 });
     expect(await node.closed).toBe(1);
     expect(node.stderr()).toMatch(/^Error: a bug\n {4}at .*node\.ts:3:\d+/);
     expect(node.bodies()).toHaveLength(20_001);
   });
 
-  it("with something that is no error says that", async () => {
-    const node = startNode('export default () => { throw "a text"; };');
-    node.tell(INIT);
+  it("prints a thrown value that is not an Error", async () => {
+    const node = startNode('export default () => { throw "a string"; };');
+    node.send(INIT);
     expect(await node.closed).toBe(1);
-    expect(node.stderr()).toBe("a text\n");
+    expect(node.stderr()).toBe("a string\n");
   });
 });
 
-describe("a program with wrong arguments", () => {
-  it("says so in a line, and the process ends as one that was used wrongly", async () => {
+describe("invalid arguments", () => {
+  it("prints one line and exits with 2 on an OptionsError", async () => {
     const stdin = new PassThrough();
     const stderr = new PassThrough();
     const ended = runOnStdio(
       () => {
-        throw new OptionsError("cannot use --x");
+        throw new OptionsError("unknown argument --x");
       },
       { stdin, stdout: new PassThrough(), stderr },
     );
     stdin.write(`${JSON.stringify({ src: "c1", dest: "n1", body: INIT })}\n`);
     expect(await ended).toBe(2);
-    expect(String(stderr.read())).toBe("cannot use --x\n");
+    expect(String(stderr.read())).toBe("unknown argument --x\n");
   });
 });
 
-describe("somebody else's end", () => {
-  it.each(["SIGTERM", "SIGINT"] as const)("%s is a quiet one", async (signal) => {
+describe("signals and closed pipes", () => {
+  it.each(["SIGTERM", "SIGINT"] as const)("exits cleanly on %s", async (signal) => {
     const node = startNode(ECHO);
-    node.tell(INIT);
+    node.send(INIT);
     await eventually(() => node.bodies().length === 1);
     node.child.kill(signal);
     expect(await node.closed).toBe(0);
     expect(node.stderr()).toBe("");
   });
 
-  it("that does not read what is left is not waited for", async () => {
+  it("exits on SIGTERM even if stdout is not being read", async () => {
     const node = startNode(`export default (node) => {
-      node.send("c1", { type: "news", text: "x".repeat(10_000_000) });
+      node.send("c1", { type: "update", text: "x".repeat(10_000_000) });
       node.log("sent");
     };`);
     node.child.stdout.pause();
-    node.tell(INIT);
+    node.send(INIT);
     await eventually(() => node.stderr() === "sent\n");
     const exited = new Promise((resolve) => node.child.once("exit", resolve));
     node.child.kill("SIGTERM");
     expect(await exited).toBe(0);
   });
 
-  it("closes stdout, which is a quiet one, too", async () => {
+  it("exits cleanly when the reader closes stdout", async () => {
     const node = startNode(`export default (node) => {
-      node.every(1, () => node.send("c1", { type: "news" }));
+      node.every(1, () => node.send("c1", { type: "update" }));
     };`);
-    node.tell(INIT);
+    node.send(INIT);
     await eventually(() => node.bodies().length > 1);
     node.child.stdout.destroy();
     expect(await node.closed).toBe(0);
     expect(node.stderr()).toBe("");
   });
 
-  it("closes stderr, which does not matter", async () => {
+  it("keeps running when the reader closes stderr", async () => {
     const node = startNode(`export default (node) => {
       node.on("talk", () => { node.log("hello"); return { type: "talk_ok" }; });
     };`);
-    node.tell(INIT);
+    node.send(INIT);
     await eventually(() => node.bodies().length === 1);
     node.child.stderr.destroy();
     for (let i = 2; i < 5; i++) {
-      node.tell({ type: "talk", msg_id: i });
+      node.send({ type: "talk", msg_id: i });
       await eventually(() => node.bodies().length === i);
     }
     node.child.stdin.end();

@@ -1,0 +1,36 @@
+/**
+ * Formatting helpers for rule descriptions.
+ *
+ * @module
+ */
+import type { Victims } from "./rule_fields.ts";
+import { percent } from "../engine/format.ts";
+
+/** Formats a rate, such as "30 % of messages" or "all messages". */
+export function fraction(rate: number, of: string): string {
+  return rate === 1 ? `all ${of}` : `${percent(rate)} of ${of}`;
+}
+
+/** Formats a duration, such as "20 ms", or with `moreMs` a range, such as "0.5 to 1.5 s". */
+export function duration(timeMs: number, moreMs = 0): string {
+  const unit = timeMs + moreMs >= 1000 ? { ms: 1000, name: "s" } : { ms: 1, name: "ms" };
+  const from = round(timeMs / unit.ms);
+  return moreMs > 0
+    ? `${from} to ${round((timeMs + moreMs) / unit.ms)} ${unit.name}`
+    : `${from} ${unit.name}`;
+}
+
+/** Formats robot names as a comma-separated list. */
+export function list(robots: readonly string[]): string {
+  return robots.join(", ");
+}
+
+/** Formats a rule's targets, such as "r1, r2" or "all robots". */
+export function targets({ robots }: Victims): string {
+  return robots === undefined ? "all robots" : list(robots);
+}
+
+/** Rounds to six significant digits, because random times have more digits than are useful. */
+function round(value: number): number {
+  return Number(value.toPrecision(6));
+}

@@ -1,0 +1,56 @@
+/**
+ * Input and output types of the fault injector.
+ *
+ * @module
+ */
+
+/** An outgoing message. The object may be reused for the next message, so do not retain it. */
+export interface MessageContext {
+  readonly from: string;
+  readonly to: string;
+  /** `hash32` of the sender's name. `toKey` is the same hash of the receiver's name. */
+  readonly fromKey: number;
+  readonly toKey: number;
+  /** A 32-bit sequence number, unique per sender and receiver. */
+  readonly seq: number;
+  readonly sinceStartMs: number;
+  readonly carriesUpdate: boolean;
+  /** Returns the encoded message, which must not be modified. May be called any number of times. */
+  bytes(): Uint8Array;
+}
+
+/** One delivery of a message. */
+export interface Copy {
+  readonly delayMs: number;
+  /** The corrupted bytes in a new array, or `undefined` to deliver the original. */
+  readonly bytes: Uint8Array | undefined;
+  /** Whether this copy goes back to the sender instead of to the receiver. */
+  readonly toSender: boolean;
+}
+
+/** A rule that fired on a message, and the number of copies it affected. */
+export interface Firing {
+  readonly rule: number;
+  readonly count: number;
+}
+
+/** The result of applying a fault plan to a message. `rule` is an index into the plan. */
+export type MessageOutcome =
+  /** The message is delivered unchanged. */
+  | { readonly kind: "pass" }
+  /** The message is silently dropped. */
+  | { readonly kind: "drop"; readonly rule: number }
+  /** The receiver rejects the message, and the sender is notified. */
+  | { readonly kind: "reject"; readonly rule: number }
+  /** The message is delivered, but duplicated, delayed or corrupted. */
+  | {
+      readonly kind: "deliver";
+      readonly copies: readonly Copy[];
+      readonly firings: readonly Firing[];
+    };
+
+/** Shared outcome for unaffected messages, which avoids an allocation per message. */
+export const PASS: MessageOutcome = { kind: "pass" };
+
+/** Records that the rule at index `rule` fired `count` times. */
+export type RecordFiring = (rule: number, count?: number) => void;

@@ -1,0 +1,128 @@
+/**
+ * Classifies and explains Redis errors. An outage is worth retrying, whereas a rejection (such as a
+ * wrong password or a full server) needs operator action.
+ *
+ * @module
+ */
+import { connect } from "node:net";
+
+import { UserError } from "../platform/user_error.ts";
+
+/** The oldest Redis version that supports XAUTOCLAIM and exclusive stream ranges. */
+export const REDIS_VERSION_MIN = "6.2";
+
+/** Redis is reachable but rejects the client, so retrying does not help. */
+export class RedisRejectedError extends UserError {}
+
+/** Error reply patterns and their explanations. Redis replies never contain a password. */
+const REJECTIONS: readonly (readonly [RegExp, string])[] = [
+  [/^NOAUTH/, "a password is required; use redis://user:password@host:port"],
+  [/^WRONGPASS|invalid password/, "invalid user name or password"],
+  [/max number of clients/, "the connection limit (maxclients) has been reached"],
+  [/^OOM/, "out of memory (maxmemory)"],
+  [/^READONLY/, "the server is a read-only replica; use its primary"],
+  [/^MISCONF/, "writes are disabled because the server cannot persist to disk"],
+  [/^NOREPLICAS/, "writes are disabled because too few replicas are connected"],
+  [
+    /^(MOVED|ASK|CROSSSLOT|CLUSTERDOWN)/,
+    "the server is in cluster mode, which is not supported yet",
+  ],
+  [/DB index is out of range/, "the database number is out of range"],
+];
+
+/** Explanations of TLS errors, matched by code or message. */
+const TLS_FAILURES: readonly (readonly [RegExp, string])[] = [
+  [
+    /SELF_SIGNED|UNABLE_TO_(GET_ISSUER|VERIFY)/,
+    "the certificate is not signed by a trusted authority; set HEARSAY_REDIS_CA to the CA file",
+  ],
+  [/ALTNAME_INVALID/, "the certificate does not match the host name"],
+  [/CERT_HAS_EXPIRED/, "the certificate has expired"],
+  [/WRONG_VERSION_NUMBER|PACKET_LENGTH/, "the server does not use TLS on this port; use redis://"],
+  [
+    /ALERT_(CERTIFICATE_REQUIRED|HANDSHAKE_FAILURE|BAD_CERTIFICATE)|ALERT_UNKNOWN_CA/,
+    "a client certificate is required; set HEARSAY_REDIS_CERT and HEARSAY_REDIS_KEY",
+  ],
+];
+
+const NETWORK_FAILURES: Readonly<Record<string, string>> = {
+  ECONNREFUSED: "connection refused",
+  ECONNRESET: "the connection was reset",
+  EPIPE: "the connection was reset",
+  EHOSTUNREACH: "no route to host",
+  ENETUNREACH: "network is unreachable",
+  ENOTFOUND: "no such host",
+  EAI_AGAIN: "temporary failure in name resolution",
+  ETIMEDOUT: "connection timed out",
+};
+
+/** How long to wait for the error that a server sends before closing a rejected connection. */
+const BANNER_TIMEOUT_MS = 500;
+
+const REQUIRED = `Redis >= ${REDIS_VERSION_MIN} is required`;
+
+/**
+ * Explains `error` if it is a rejection. Returns `undefined` for transient errors such as an
+ * outage.
+ */
+export function rejectionReason(error: unknown): string | undefined {
+  if (!(error instanceof Error)) return undefined;
+  const [line = ""] = error.message.split("\n", 1);
+  if (/^NOPERM|ACL failure in script/.test(line)) return `missing ACL permission: ${line}`;
+  return REJECTIONS.find(([pattern]) => pattern.test(line))?.[1];
+}
+
+/** Checks whether a command was unknown to the server or denied by its ACL. */
+export function isForbidden(error: unknown): error is Error {
+  return error instanceof Error && /^NOPERM|unknown command/i.test(error.message);
+}
+
+/** Converts a connection or probe failure to a one-line user-facing error. */
+export async function explainFailure(
+  redactedUrl: string,
+  address: { readonly host: string; readonly port: number; readonly tls?: unknown },
+  error: Error,
+): Promise<UserError> {
+  const { code = "" } = error as NodeJS.ErrnoException;
+  const [message = ""] = error.message.split("\n", 1);
+  const closedByPeer = /^(ECONNRESET|EPIPE)$/.test(code) || message === "Connection is closed.";
+  const banner = closedByPeer && !address.tls ? await readBanner(address) : "";
+  const rejection =
+    rejectionReason(error) ??
+    rejectionReason(new Error(banner)) ??
+    TLS_FAILURES.find(([pattern]) => pattern.test(`${code} ${message}`))?.[1];
+  if (rejection !== undefined)
+    return new RedisRejectedError(`cannot use Redis at ${redactedUrl}: ${rejection}`);
+  if (/^the server (is Redis|does not speak)/.test(message)) {
+    return new RedisRejectedError(`cannot use Redis at ${redactedUrl}: ${message}; ${REQUIRED}`);
+  }
+  if (message.startsWith("the server "))
+    return new UserError(`cannot use Redis at ${redactedUrl}: ${message}`);
+  // The ioredis parser throws these errors when the peer is, for example, a web or mail server.
+  if (/^(Unknown RESP|Protocol error)/.test(message)) {
+    return new UserError(
+      `cannot use Redis at ${redactedUrl}: the server does not speak the Redis protocol; ${REQUIRED}`,
+    );
+  }
+  const reason = NETWORK_FAILURES[code] ?? (message || code);
+  const timedOut = message.startsWith("no response");
+  let hint = "";
+  if (closedByPeer && !address.tls) hint = " (if the server requires TLS, use rediss://)";
+  if (timedOut && address.tls) hint = " (if the server does not use TLS, use redis://)";
+  return new UserError(`cannot reach Redis at ${redactedUrl}: ${reason}${hint}; ${REQUIRED}`);
+}
+
+/**
+ * Reads whatever the server sends before the first command. At its connection limit, Redis sends an
+ * error and closes the connection, but a client that is already writing only sees a reset.
+ */
+function readBanner({ host, port }: { host: string; port: number }): Promise<string> {
+  const { promise, resolve } = Promise.withResolvers<string>();
+  const socket = connect({ host, port, timeout: BANNER_TIMEOUT_MS });
+  let received = "";
+  socket.setEncoding("utf8").on("data", (text: string) => void (received += text));
+  socket.on("timeout", () => socket.destroy());
+  socket.on("error", () => {});
+  socket.on("close", () => resolve(received.replace(/^-/, "")));
+  return promise;
+}

@@ -1,0 +1,60 @@
+/**
+ * Distributes the words of a secret among robots.
+ *
+ * @module
+ */
+import { type Random, randomBelow, shuffle } from "../engine/random.ts";
+
+/**
+ * Assigns each word to `copies` distinct robots for redundancy. First copies are spread evenly;
+ * further copies go to random robots.
+ *
+ * @param copies From 1 to `robots`.
+ * @returns Each robot's word indexes, in ascending order.
+ */
+export function distributeShares(
+  wordCount: number,
+  robots: number,
+  copies: number,
+  random: Random,
+): number[][] {
+  const shares: number[][] = Array.from({ length: robots }, () => []);
+  assignWords(wordCount, robots, copies, random, (robot, index) => shares[robot]!.push(index));
+  for (const share of shares) share.sort((a, b) => a - b);
+  return shares;
+}
+
+/**
+ * Streaming version of {@linkcode distributeShares} for very large clusters. Its cost is
+ * independent of `robots`.
+ *
+ * @param assign Called for each copy of each word, in no particular order.
+ */
+export function assignWords(
+  wordCount: number,
+  robots: number,
+  copies: number,
+  random: Random,
+  assign: (robot: number, index: number) => void,
+): void {
+  const order = shuffle(
+    Array.from({ length: wordCount }, (_, index) => index),
+    random,
+  );
+  for (const [turn, index] of order.entries()) {
+    const first = turn % robots;
+    assign(first, index);
+    for (const robot of sampleExcept(robots, first, copies - 1, random)) assign(robot, index);
+  }
+}
+
+/** Samples `count` distinct integers from [0, `bound`), excluding `except`. */
+function sampleExcept(bound: number, except: number, count: number, random: Random): Set<number> {
+  const chosen = new Set<number>();
+  // Floyd's algorithm over `bound - 1` values, which are then shifted to skip `except`.
+  for (let top = bound - 1 - count; top < bound - 1; top++) {
+    const candidate = randomBelow(random, top + 1);
+    chosen.add(chosen.has(candidate) ? top : candidate);
+  }
+  return new Set([...chosen].map((other) => (other >= except ? other + 1 : other)));
+}

@@ -1,0 +1,95 @@
+/** Tests that any uncaught program error is reported once and stops the node. */
+import { describe, expect, it } from "vitest";
+
+import type { Node } from "../../../robots/node/node.ts";
+import { readyNode, turn } from "./fixture.ts";
+
+const bug = new Error("bug");
+
+const circular: Record<string, unknown> = {};
+circular["self"] = circular;
+
+describe("uncaught program errors", () => {
+  it.each<[string, (node: Node) => void | Promise<void>]>([
+    [
+      "a handler throws",
+      (node) =>
+        node.on("x", () => {
+          throw bug;
+        }),
+    ],
+    [
+      "an async handler rejects",
+      (node) =>
+        node.on("x", async () => {
+          await turn();
+          throw bug;
+        }),
+    ],
+    [
+      "a timer throws",
+      (node) =>
+        void node.after(0, () => {
+          throw bug;
+        }),
+    ],
+    [
+      "an async timer rejects",
+      (node) =>
+        void node.after(0, async () => {
+          await turn();
+          throw bug;
+        }),
+    ],
+    [
+      "an RPC in a timer times out",
+      (node) =>
+        void node.after(0, async () => {
+          await node.rpc("n2", { type: "x" }, 1);
+        }),
+    ],
+    [
+      "a repeating timer throws",
+      (node) =>
+        void node.every(1, () => {
+          throw bug;
+        }),
+    ],
+    ["a response has no type", (node) => node.on("x", () => ({ echo: 1 }) as never)],
+    [
+      "a response is not serializable",
+      (node) => node.on("x", () => ({ type: "x", circle: circular })),
+    ],
+    [
+      "an async response is not serializable",
+      (node) => node.on("x", async () => ({ type: "x", circle: circular })),
+    ],
+    [
+      "a message has no destination",
+      (node) => node.on("x", () => node.send(undefined as never, { type: "x" })),
+    ],
+    [
+      "initialization throws",
+      () => {
+        throw bug;
+      },
+    ],
+    [
+      "async initialization rejects",
+      async () => {
+        await turn();
+        throw bug;
+      },
+    ],
+  ])("reports one error and stops when %s", async (_where, program) => {
+    const harness = readyNode(program);
+    harness.receive({ type: "x", msg_id: 2 });
+    await harness.advance(1);
+    harness.sent.length = 0;
+    harness.receive({ type: "x", msg_id: 3 });
+    await harness.advance(5000);
+    expect(harness.errors).toHaveLength(1);
+    expect(harness.errors[0]).toBeInstanceOf(Error);
+    expect(harness.sent).toEqual([]);
+  });
+});

@@ -1,0 +1,147 @@
+/**
+ * Tests that shares are distributed evenly, deterministically and with the requested redundancy.
+ *
+ * @module
+ */
+import * as fc from "fast-check";
+import { expect, test } from "vitest";
+import { seededRandom } from "../../../robots/engine/random.ts";
+import { distributeShares, assignWords } from "../../../robots/secret/distribute.ts";
+
+/** Arbitrary inputs with `copies <= robots`. */
+const inputs = fc
+  .tuple(fc.nat(200), fc.integer({ min: 1, max: 20 }), fc.string())
+  .chain(([words, robots, seed]) =>
+    fc.integer({ min: 1, max: robots }).map((copies) => ({ words, robots, copies, seed })),
+  );
+
+test("assigns each word to exactly the requested number of distinct robots", () => {
+  fc.assert(
+    fc.property(inputs, ({ words, robots, copies, seed }) => {
+      const shares = distributeShares(words, robots, copies, seededRandom(seed));
+      expect(shares).toHaveLength(robots);
+      const holders = Array.from({ length: words }, () => 0);
+      for (const share of shares) {
+        expect(new Set(share).size, "a robot got a word twice").toBe(share.length);
+        for (const index of share) holders[index]! += 1;
+      }
+      expect(holders).toEqual(Array.from({ length: words }, () => copies));
+    }),
+  );
+});
+
+test("keeps share sizes within one word of each other when copies is 1", () => {
+  fc.assert(
+    fc.property(inputs, ({ words, robots, seed }) => {
+      const sizes = distributeShares(words, robots, 1, seededRandom(seed)).map(
+        (share) => share.length,
+      );
+      expect(Math.max(...sizes) - Math.min(...sizes)).toBeLessThanOrEqual(1);
+    }),
+  );
+});
+
+test("gives each robot at least floor(words / robots) words", () => {
+  fc.assert(
+    fc.property(inputs, ({ words, robots, copies, seed }) => {
+      const shares = distributeShares(words, robots, copies, seededRandom(seed));
+      for (const share of shares) {
+        expect(share.length).toBeGreaterThanOrEqual(Math.floor(words / robots));
+        expect(share.length).toBeLessThanOrEqual(words);
+      }
+    }),
+  );
+});
+
+test("gives every robot every word when copies equals robots", () => {
+  const all = [0, 1, 2, 3, 4, 5, 6];
+  expect(distributeShares(7, 3, 3, seededRandom("x"))).toEqual([all, all, all]);
+});
+
+test("lists the words of each robot in ascending order", () => {
+  fc.assert(
+    fc.property(inputs, ({ words, robots, copies, seed }) => {
+      for (const share of distributeShares(words, robots, copies, seededRandom(seed))) {
+        expect(share).toEqual([...share].sort((a, b) => a - b));
+      }
+    }),
+  );
+});
+
+test("produces the same shares for the same seed and different shares otherwise", () => {
+  fc.assert(
+    fc.property(inputs, ({ words, robots, copies, seed }) => {
+      const again = () => distributeShares(words, robots, copies, seededRandom(seed));
+      expect(again()).toEqual(again());
+    }),
+  );
+  const shares = [1, 2, 3].map((seed) =>
+    JSON.stringify(distributeShares(50, 5, 2, seededRandom(`${seed}`))),
+  );
+  expect(new Set(shares).size).toBe(3);
+});
+
+test("assignWords matches distributeShares and consumes the same random values", () => {
+  fc.assert(
+    fc.property(inputs, ({ words, robots, copies, seed }) => {
+      const [random, same] = [seededRandom(seed), seededRandom(seed)];
+      const shares: number[][] = Array.from({ length: robots }, () => []);
+      assignWords(words, robots, copies, random, (robot, index) => shares[robot]!.push(index));
+      for (const share of shares) share.sort((a, b) => a - b);
+      expect(shares).toEqual(distributeShares(words, robots, copies, same));
+      expect(random()).toBe(same());
+    }),
+  );
+});
+
+test("assignWords draws as many random values for a million robots as for ten", () => {
+  const drawn = [10, 1_000_000].map((robots) => {
+    const random = seededRandom("cost");
+    let numbers = 0;
+    const counting = () => {
+      numbers += 1;
+      return random();
+    };
+    let copies = 0;
+    assignWords(64, robots, 3, counting, () => (copies += 1));
+    expect(copies).toBe(64 * 3);
+    return numbers;
+  });
+  expect(drawn[0]).toBe(drawn[1]);
+});
+
+test("assignWords matches distributeShares and scales to 2^31 robots", () => {
+  fc.assert(
+    fc.property(inputs, ({ words, robots, copies, seed }) => {
+      const shares: number[][] = Array.from({ length: robots }, () => []);
+      assignWords(words, robots, copies, seededRandom(seed), (robot, index) => {
+        shares[robot]!.push(index);
+      });
+      for (const share of shares) share.sort((a, b) => a - b);
+      expect(shares).toEqual(distributeShares(words, robots, copies, seededRandom(seed)));
+    }),
+  );
+  const assigned: [number, number][] = [];
+  // A per-robot array of this size would not fit in memory.
+  assignWords(2, 2 ** 31, 2, seededRandom("x"), (robot, index) => assigned.push([robot, index]));
+  expect(assigned.map(([, index]) => index)).toEqual(expect.arrayContaining([0, 1]));
+  expect(assigned).toHaveLength(4);
+  expect(new Set(assigned.map(([robot]) => robot)).size).toBe(4);
+});
+
+test("distributes second copies uniformly among the other robots", () => {
+  const ROBOTS = 5;
+  const TRIALS = 2000;
+  const random = seededRandom("alike");
+  const counts = Array.from({ length: ROBOTS }, () => 0);
+  for (let i = 0; i < TRIALS; i++) {
+    // With one word, the first copy always goes to robot 0 and the second to one of the other four.
+    for (const [robot, share] of distributeShares(1, ROBOTS, 2, random).entries())
+      counts[robot]! += share.length;
+  }
+  expect(counts[0]).toBe(TRIALS);
+  for (const count of counts.slice(1)) {
+    // Binomial(2000, 1/4): mean 500, standard deviation 19.4.
+    expect(Math.abs(count - TRIALS / 4)).toBeLessThan(5 * 19.4);
+  }
+});
