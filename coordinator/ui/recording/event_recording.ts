@@ -1,5 +1,5 @@
 /**
- * Turns what robots report into what the player in coordinator/ui/web reads.
+ * Converts robot events into the block format of the web player.
  *
  * @module
  */
@@ -9,13 +9,16 @@ import type { Condition } from "../web/client/robots.ts";
 import type { RunBlock } from "../web/client/run.ts";
 import { PlanHistory } from "./plan_history.ts";
 
-/** The type of messages that carry words. */
+/** Type of the messages that carry words of the secret. */
 export const PAYLOAD = "words";
 
-/** Messages kept of one run: what a browser shows at once, and some 50 MB here. */
+/**
+ * Maximum number of recorded messages. A browser can load this many at once; they take about 50 MB
+ * of memory.
+ */
 const MESSAGES_MAX = 200_000;
 
-const FATES = {
+const OUTCOME_BY_KIND = {
   sent: "sent",
   received: "received",
   duplicated: "duplicated",
@@ -23,19 +26,19 @@ const FATES = {
   rejected: "refused",
 } as const;
 
-type MessageKind = keyof typeof FATES;
+type MessageKind = keyof typeof OUTCOME_BY_KIND;
 
-interface MessageNote {
+interface MessageRecord {
   readonly atMs: number;
   readonly kind: MessageKind;
   readonly id: string;
   readonly robot: string;
   readonly peer: string;
   readonly hasUpdate: boolean;
-  readonly isCut: boolean;
+  readonly isPartitioned: boolean;
 }
 
-interface RobotNote {
+interface RobotRecord {
   readonly atMs: number;
   readonly robot: string;
   readonly condition?: Condition;
@@ -43,25 +46,26 @@ interface RobotNote {
 }
 
 export interface EventRecordingOptions {
-  /** On the scale of the events' times. */
+  /** Start of the run, on the same clock as the event timestamps. */
   readonly startedAtMs: number;
-  /** Robots in order; others join at the end. */
+  /** Robot names in display order. Robots discovered later are appended. */
   readonly names: readonly string[];
 }
 
+/** Buffers the events of a real run and emits them as time-ordered blocks. */
 export class EventRecording {
-  /** All robots that were heard of. */
+  /** Names of all robots seen so far. */
   readonly names: string[];
   readonly plans: PlanHistory;
   readonly #options: EventRecordingOptions;
   #writer = new BlockWriter();
   readonly #robots: { condition: Condition; known: number }[];
   readonly #sent = new Set<string>();
-  /** By id: reports of the receiver may come before those of the sender. */
-  readonly #early = new Map<string, MessageNote[]>();
-  /** When each robot first began. */
-  readonly #begins = new Map<string, number>();
-  #notes: (MessageNote | RobotNote)[] = [];
+  /** Events that arrived before the sender's `sent` event, by message ID. */
+  readonly #early = new Map<string, MessageRecord[]>();
+  /** First start time of each robot. */
+  readonly #startTimes = new Map<string, number>();
+  #pending: (MessageRecord | RobotRecord)[] = [];
 
   constructor(options: EventRecordingOptions) {
     this.#options = options;
@@ -70,37 +74,43 @@ export class EventRecording {
     this.#robots = this.names.map(() => ({ condition: "down", known: 0 }));
   }
 
-  /** When half of the robots had begun, since the run had; 0: not yet. */
-  get beganMs(): number {
+  /**
+   * Time since the start of the run at which a majority of the robots had started, or 0 until then.
+   */
+  get gossipStartMs(): number {
     const half = this.names.length >> 1;
-    if (this.#begins.size <= half) return 0;
-    const begins = [...this.#begins.values()].sort((a, b) => a - b);
-    return Math.max(0, begins[half]! - this.#options.startedAtMs);
+    if (this.#startTimes.size <= half) return 0;
+    const startTimes = [...this.#startTimes.values()].sort((a, b) => a - b);
+    return Math.max(0, startTimes[half]! - this.#options.startedAtMs);
   }
 
-  /** How many messages are kept: reports of busy moments name only the first ones. */
+  /**
+   * Number of recorded messages. May be less than the number sent, because busy robots truncate
+   * their reports.
+   */
   get messageCount(): number {
     return this.#sent.size;
   }
 
-  /** Whether there were more messages than are kept. */
-  get isCutShort(): boolean {
+  /** Whether the message limit has been reached. */
+  get isTruncated(): boolean {
     return this.#sent.size >= MESSAGES_MAX;
   }
 
   apply(event: HearsayEvent): void {
     const { kind, known, total } = event;
     if (kind === "planned") return this.plans.apply(event);
-    if (kind in FATES) {
-      this.#takeMessages(event, kind as MessageKind);
+    if (kind in OUTCOME_BY_KIND) {
+      this.#bufferMessages(event, kind as MessageKind);
       return;
     }
-    // What a member of a mesh reports of another one is about that one.
-    const robot = (OF_OTHERS.includes(kind) && event.peers?.[0]) || event.robot;
+    // Membership events describe the peer, not the reporting node.
+    const robot = (MEMBERSHIP_EVENTS.includes(kind) && event.peers?.[0]) || event.robot;
     const condition = CONDITIONS[kind];
     if (condition === undefined && !total) return;
-    if (kind === "started" && !this.#begins.has(robot)) this.#begins.set(robot, event.atMs ?? 0);
-    this.#notes.push({
+    if (kind === "started" && !this.#startTimes.has(robot))
+      this.#startTimes.set(robot, event.atMs ?? 0);
+    this.#pending.push({
       atMs: event.atMs ?? 0,
       robot,
       ...(condition !== undefined && { condition }),
@@ -109,92 +119,92 @@ export class EventRecording {
   }
 
   /**
-   * What happened until `untilMs`. Reports come late and not in order: whoever shows a run while it goes on
-   * leaves them some time.
+   * Returns the pending events up to `untilMs` as a block. Events arrive late and out of order, so
+   * live callers should pass a time slightly in the past.
    */
   take(untilMs = Infinity): RunBlock {
-    const due = this.#notes.filter(({ atMs }) => atMs <= untilMs).sort((a, b) => a.atMs - b.atMs);
-    this.#notes = this.#notes.filter(({ atMs }) => atMs > untilMs);
-    for (const note of due) {
-      if ("kind" in note) this.#writeMessage(note);
-      else this.#writeRobot(note);
+    const due = this.#pending.filter(({ atMs }) => atMs <= untilMs).sort((a, b) => a.atMs - b.atMs);
+    this.#pending = this.#pending.filter(({ atMs }) => atMs > untilMs);
+    for (const record of due) {
+      if ("kind" in record) this.#writeMessage(record);
+      else this.#writeRobot(record);
     }
     return this.#writer.take();
   }
 
-  /** Forgets all messages; the next block begins with how robots are at `atMs`. */
+  /** Discards all messages. The next block starts with a snapshot of the robots at `atMs`. */
   restart(atMs: number): void {
     this.#writer = new BlockWriter();
     this.#sent.clear();
     this.#early.clear();
-    for (const [place, { condition, known }] of this.#robots.entries()) {
-      this.#writer.robot(this.#us(atMs), place, condition, known);
+    for (const [slot, { condition, known }] of this.#robots.entries()) {
+      this.#writer.robot(this.#toElapsedUs(atMs), slot, condition, known);
     }
   }
 
-  #takeMessages(event: HearsayEvent, kind: MessageKind): void {
+  #bufferMessages(event: HearsayEvent, kind: MessageKind): void {
     const { robot, atMs, messageIds, passages, peers, reason } = event;
-    const isCut = this.plans.isCut(reason ?? "");
+    const isPartitioned = this.plans.isPartitionReason(reason ?? "");
     for (const [i, id] of (messageIds ?? []).entries()) {
       const passage = passages?.[i];
       const peer = peers?.[(passage?.peer ?? 0) - 1];
       if (peer === undefined) continue;
       const hasUpdate = passage?.hasUpdate ?? false;
-      const thenMs = (atMs ?? 0) - (passage?.agoMs ?? 0);
-      this.#notes.push({ atMs: thenMs, kind, id, robot, peer, hasUpdate, isCut });
+      const occurredAtMs = (atMs ?? 0) - (passage?.agoMs ?? 0);
+      this.#pending.push({ atMs: occurredAtMs, kind, id, robot, peer, hasUpdate, isPartitioned });
     }
   }
 
-  #writeMessage(note: MessageNote): void {
-    const { kind, id } = note;
+  #writeMessage(record: MessageRecord): void {
+    const { kind, id } = record;
     if (kind === "sent") {
-      if (this.isCutShort) return;
+      if (this.isTruncated) return;
       this.#sent.add(id);
     } else if (!this.#sent.has(id)) {
       const waiting = this.#early.get(id);
-      if (waiting === undefined) this.#early.set(id, [note]);
-      else waiting.push(note);
+      if (waiting === undefined) this.#early.set(id, [record]);
+      else waiting.push(record);
       return;
     }
-    this.#write(note, note.atMs);
+    this.#write(record, record.atMs);
     const waiting = this.#early.get(id) ?? [];
     this.#early.delete(id);
-    // Clocks of two processes differ by a little: nothing arrives before it was sent.
-    for (const each of waiting) this.#write(each, note.atMs);
+    // Use the send time, so that clock skew cannot make a message arrive before it was sent.
+    for (const each of waiting) this.#write(each, record.atMs);
   }
 
-  #write({ kind, id, robot, peer, hasUpdate, isCut }: MessageNote, atMs: number): void {
+  #write({ kind, id, robot, peer, hasUpdate, isPartitioned }: MessageRecord, atMs: number): void {
     const [src, dest] = kind === "received" ? [peer, robot] : [robot, peer];
-    const fate = isCut && kind === "lost" ? "cut" : FATES[kind];
+    const outcome = isPartitioned && kind === "lost" ? "cut" : OUTCOME_BY_KIND[kind];
     const type = hasUpdate ? PAYLOAD : "summary";
-    this.#writer.message(this.#us(atMs), fate, id, {
+    this.#writer.message(this.#toElapsedUs(atMs), outcome, id, {
       src,
       dest,
       body: () => JSON.stringify({ type, id }),
     });
   }
 
-  #writeRobot({ atMs, robot, condition, known }: RobotNote): void {
-    let place = this.names.indexOf(robot);
-    if (place < 0) {
-      place = this.names.push(robot) - 1;
+  #writeRobot({ atMs, robot, condition, known }: RobotRecord): void {
+    let slot = this.names.indexOf(robot);
+    if (slot < 0) {
+      slot = this.names.push(robot) - 1;
       this.#robots.push({ condition: "up", known: 0 });
     }
-    const state = this.#robots[place]!;
+    const state = this.#robots[slot]!;
     state.condition = condition ?? state.condition;
     state.known = known ?? state.known;
-    this.#writer.robot(this.#us(atMs), place, state.condition, state.known);
+    this.#writer.robot(this.#toElapsedUs(atMs), slot, state.condition, state.known);
   }
 
-  /** Since the run began. */
-  #us(atMs: number): number {
+  /** Converts a timestamp to microseconds since the start of the run. */
+  #toElapsedUs(atMs: number): number {
     return Math.max(0, Math.round((atMs - this.#options.startedAtMs) * 1000));
   }
 }
 
-const OF_OTHERS: readonly string[] = ["joined", "left", "failed", "returned"];
+const MEMBERSHIP_EVENTS: readonly string[] = ["joined", "left", "failed", "returned"];
 
-/** What a robot is after an event of these kinds. */
+/** Robot condition implied by each event kind. */
 const CONDITIONS: Partial<Record<HearsayEvent["kind"], Condition>> = {
   started: "up",
   quiescent: "done",

@@ -1,5 +1,5 @@
 /**
- * Which fault plans were in force in a run, and since when, as its events tell.
+ * Reconstructs from a run's events which fault plans were active and when.
  *
  * @module
  */
@@ -7,11 +7,14 @@ import { describeRule } from "../../../robots/faults/describe.ts";
 import { type FaultPlan, isPartitionRule, type Rule } from "../../../robots/faults/plan.ts";
 import type { HearsayEvent } from "../../../robots/runtime/events.ts";
 
-/** A rule that divides robots, and when it did. Times are milliseconds since the run began. */
-export interface CutInForce {
+/**
+ * A partition rule and the interval in which it was active, in milliseconds since the start of the
+ * run.
+ */
+export interface PartitionInterval {
   readonly rule: Rule;
   readonly fromMs: number;
-  /** Infinity: until now. */
+  /** `Infinity` if the partition has no scheduled end. */
   readonly toMs: number;
 }
 
@@ -20,16 +23,16 @@ export class PlanHistory {
   #first: FaultPlan | undefined;
   #last: FaultPlan = { rules: [] };
   #hasChanged = false;
-  #cuts: readonly CutInForce[] = [];
-  /** Of the rules of all cuts. */
+  #partitions: readonly PartitionInterval[] = [];
+  /** Descriptions of all partition rules seen so far, which events use as drop reasons. */
   readonly #reasons = new Set<string>();
 
-  /** @param startedAtMs On the scale of the events' times. */
+  /** @param startedAtMs Start of the run, on the same clock as the event timestamps. */
   constructor(startedAtMs: number) {
     this.#startedAtMs = startedAtMs;
   }
 
-  /** What the run began with. */
+  /** The initial fault plan. */
   get first(): FaultPlan {
     return this.#first ?? this.#last;
   }
@@ -38,22 +41,22 @@ export class PlanHistory {
     return this.#last;
   }
 
-  /** Whether somebody has put another plan in force while it ran. */
+  /** Whether the plan was replaced during the run. */
   get hasChanged(): boolean {
     return this.#hasChanged;
   }
 
-  get cuts(): readonly CutInForce[] {
-    return this.#cuts;
+  get partitions(): readonly PartitionInterval[] {
+    return this.#partitions;
   }
 
-  /** Whether a message that was lost for this reason was lost in a cut. */
-  isCut(reason: string): boolean {
+  /** Returns whether a drop reason refers to a partition. */
+  isPartitionReason(reason: string): boolean {
     return this.#reasons.has(reason);
   }
 
   apply({ reason, atMs }: HearsayEvent): void {
-    const plan = planOf(reason ?? "");
+    const plan = parsePlan(reason ?? "");
     if (plan === undefined) return;
     this.#hasChanged ||=
       this.#first !== undefined && JSON.stringify(plan) !== JSON.stringify(this.#last);
@@ -63,23 +66,26 @@ export class PlanHistory {
     const rules = new Map(
       plan.rules.filter(isPartitionRule).map((rule) => [describeRule(rule), rule]),
     );
-    const until = (cut: CutInForce): CutInForce => {
-      // What stands in the next plan, too, goes on.
-      const goesOn = cut.toMs > nowMs && rules.delete(describeRule(cut.rule));
-      return goesOn ? cut : { ...cut, toMs: Math.min(cut.toMs, nowMs) };
+    const endIfRemoved = (partition: PartitionInterval): PartitionInterval => {
+      // A partition stays active if the new plan also contains its rule.
+      const continues = partition.toMs > nowMs && rules.delete(describeRule(partition.rule));
+      return continues ? partition : { ...partition, toMs: Math.min(partition.toMs, nowMs) };
     };
-    const before = this.#cuts.map(until);
-    const begun = [...rules].map(([inWords, rule]): CutInForce => {
+    const before = this.#partitions.map(endIfRemoved);
+    const added = [...rules].map(([description, rule]): PartitionInterval => {
       const { afterMs = 0, untilMs = Infinity } = rule;
-      this.#reasons.add(inWords);
+      this.#reasons.add(description);
       return { rule, fromMs: Math.max(nowMs, afterMs), toMs: untilMs };
     });
-    this.#cuts = [...before, ...begun].filter(({ fromMs, toMs }) => fromMs < toMs);
+    this.#partitions = [...before, ...added].filter(({ fromMs, toMs }) => fromMs < toMs);
   }
 }
 
-/** Whoever observes a run survives what others write into it. */
-function planOf(json: string): FaultPlan | undefined {
+/**
+ * Parses a fault plan. Returns `undefined` if it is malformed, because any client can write to the
+ * event stream.
+ */
+function parsePlan(json: string): FaultPlan | undefined {
   try {
     const plan = JSON.parse(json) as FaultPlan;
     plan.rules.map(describeRule);

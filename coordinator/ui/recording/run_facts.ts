@@ -1,6 +1,6 @@
 /**
- * What the player in coordinator/ui/web knows of a run besides its events: who is there, who is cut off when, and
- * what theory expects.
+ * Builds the run metadata for the web player: nodes, partitions and the predicted convergence
+ * curve.
  *
  * @module
  */
@@ -9,7 +9,7 @@ import type { Exchange } from "../../../robots/engine/robot.ts";
 import { describeRule } from "../../../robots/faults/describe.ts";
 import { type FaultPlan, isPartitionRule, type Rule } from "../../../robots/faults/plan.ts";
 import { PAYLOAD } from "./event_recording.ts";
-import type { CutInForce, PlanHistory } from "./plan_history.ts";
+import type { PartitionInterval, PlanHistory } from "./plan_history.ts";
 import type { RunConfig } from "../../../robots/redis/run_config.ts";
 import type { FaultFacts, RunFacts } from "../web/client/run.ts";
 import {
@@ -17,8 +17,8 @@ import {
   EXPECTED_STEP,
   type Expectation,
   expectedShares,
-} from "./expected_course.ts";
-import { everyMessageChances } from "./theory.ts";
+} from "./expected_spread.ts";
+import { lossyProbabilities } from "./theory.ts";
 
 /** Settings of a real or simulated run. The simulator's `Scenario` satisfies this interface. */
 export interface RunParameters {
@@ -41,27 +41,27 @@ const SECRET_SYSTEM = "secret";
 /** Real runs have no configured latency, so their expected curve assumes 1 to 10 ms. */
 const ASSUMED_LATENCY = { latencyMs: 1, latencyJitterMs: 9 };
 
-/** The facts of a run of real robots. */
+/** Builds the metadata of a real (not simulated) run. */
 export function factsOfRun(
   { robots, copies, exchange, fanout, gossipMs, secret }: RunConfig,
   plans: PlanHistory,
   endMs: number,
-  beganMs: number,
+  gossipStartMs: number,
 ): RunFacts {
   const words = secret.wordCount;
-  const same = { robots, words, copies, exchange, fanout, gossipMs, faultsMs: endMs };
-  const parameters = { system: SECRET_SYSTEM, ...ASSUMED_LATENCY, ...same, plan: plans.first };
-  const facts = factsOf(parameters, endMs, beganMs);
-  return { ...facts, faults: plans.cuts.map((each) => cut(each, endMs)) };
+  const shared = { robots, words, copies, exchange, fanout, gossipMs, faultsMs: endMs };
+  const parameters = { system: SECRET_SYSTEM, ...ASSUMED_LATENCY, ...shared, plan: plans.first };
+  const facts = factsOf(parameters, endMs, gossipStartMs);
+  return { ...facts, faults: plans.partitions.map((each) => partitionFacts(each, endMs)) };
 }
 
 /**
- * What is known of a run besides its events.
+ * Builds the metadata of a run from its parameters.
  *
- * @param endMs When it ended.
- * @param beganMs When robots began to gossip.
+ * @param endMs Duration of the run.
+ * @param gossipStartMs Time at which the robots started gossiping.
  */
-export function factsOf(parameters: RunParameters, endMs: number, beganMs = 0): RunFacts {
+export function factsOf(parameters: RunParameters, endMs: number, gossipStartMs = 0): RunFacts {
   const { system, robots, words, strategy, gossipMs, plan, faultsMs } = parameters;
   const periods = Math.min(EXPECTED_PERIODS_MAX, Math.ceil(endMs / gossipMs));
   const shares = expectedShares(expectationOf(parameters), periods);
@@ -72,23 +72,27 @@ export function factsOf(parameters: RunParameters, endMs: number, beganMs = 0): 
     services: [],
     faults: plan.rules.filter(isPartitionRule).map((rule) => {
       const { afterMs = 0, untilMs = faultsMs } = rule;
-      return cut({ rule, fromMs: afterMs, toMs: untilMs }, faultsMs);
+      return partitionFacts({ rule, fromMs: afterMs, toMs: untilMs }, faultsMs);
     }),
     roundS: gossipMs / 1000,
     ...(system === SECRET_SYSTEM && {
       gossip: {
         words,
         payload: PAYLOAD,
-        // Theory is about robots that tell what they know.
+        // The model covers only the default summary exchange, not reconciliation strategies.
         ...(strategy === undefined && {
-          expected: { fromS: beganMs / 1000, stepS: (EXPECTED_STEP * gossipMs) / 1000, shares },
+          expected: {
+            fromS: gossipStartMs / 1000,
+            stepS: (EXPECTED_STEP * gossipMs) / 1000,
+            shares,
+          },
         }),
       },
     }),
   };
 }
 
-function cut({ rule, fromMs, toMs }: CutInForce, endMs: number): FaultFacts {
+function partitionFacts({ rule, fromMs, toMs }: PartitionInterval, endMs: number): FaultFacts {
   return {
     kind: "cut",
     fromS: fromMs / 1000,
@@ -99,7 +103,7 @@ function cut({ rule, fromMs, toMs }: CutInForce, endMs: number): FaultFacts {
   };
 }
 
-/** What theory needs to know of a scenario. Cuts and kills are not expected. */
+/** Derives the inputs of the spread model. Partitions and kills are not modeled. */
 export function expectationOf(parameters: Omit<RunParameters, "faultsMs">): Expectation {
   const { robots, copies, exchange, fanout, gossipMs, latencyMs, latencyJitterMs } = parameters;
   const { rules } = parameters.plan;
@@ -108,7 +112,7 @@ export function expectationOf(parameters: Omit<RunParameters, "faultsMs">): Expe
     copies,
     fanout,
     latency: (latencyMs + latencyJitterMs / 2 + delayMs(rules)) / gossipMs,
-    chances: everyMessageChances(exchange, lossRate(rules)),
+    probabilities: lossyProbabilities(exchange, lossRate(rules)),
   };
 }
 
@@ -119,7 +123,7 @@ function lossRate(rules: readonly Rule[]): number {
   );
 }
 
-/** On average. */
+/** Returns the mean latency that the delay rules add. */
 function delayMs(rules: readonly Rule[]): number {
   return rules.reduce(
     (sum, rule) => (rule.kind === "delay" ? sum + rule.delayMs + (rule.jitterMs ?? 0) / 2 : sum),

@@ -1,43 +1,46 @@
 /**
- * What epidemics theory says of one rumour that one of n robots knows, in synchronous rounds in which
- * each robot calls one other: how many rounds, and how many messages that carry it.
+ * Predicts the rounds and messages needed to spread one rumor from one of n robots, assuming
+ * synchronous rounds with a fanout of 1.
  *
- * {@linkcode leadingRounds} is what theorems give, up to a constant; {@linkcode spread} follows the
- * expected number of informed robots round by round, which also gives the constant.
+ * {@linkcode leadingRounds} gives the published asymptotic results, up to an additive constant.
+ * {@linkcode spread} iterates the expected number of informed robots, which also yields the
+ * constant.
  *
  * @module
  */
 import type { Exchange } from "../../../robots/engine/robot.ts";
 
-/** The chances that a call passes the rumour on, when one side knows it and the other does not. */
-export interface Chances {
-  /** The called one knows it: the caller learns. */
+/**
+ * Probabilities that an exchange between an informed and an uninformed robot transfers the rumor.
+ */
+export interface TransferProbabilities {
+  /** Probability that the initiator learns the rumor from its peer. */
   readonly pull: number;
-  /** The caller knows it: the called one learns. */
+  /** Probability that the peer learns the rumor from the initiator. */
   readonly push: number;
 }
 
-/** One round after the other: the expected course of a rumour. */
-export interface Course {
-  /** Robots that know it: at the start, and after each round. */
+/** Expected spread of a rumor, round by round. */
+export interface SpreadPrediction {
+  /** Number of informed robots initially and after each round. */
   readonly informed: readonly number[];
-  /** Expected rounds until all know it. */
+  /** Expected number of rounds until all robots are informed. */
   readonly rounds: number;
-  /** Messages that carry the rumour to robots without it, lost ones included, for each robot. */
+  /** Messages per robot that carry the rumor to an uninformed robot, including dropped ones. */
   readonly payloads: number;
 }
 
-/** A course ends when fewer robots than this are expected to be without the rumour. */
+/** Iteration stops when the expected number of uninformed robots falls below this value. */
 const UNINFORMED_END = 1e-9;
 
-/** No course comes near unless its chances are next to nothing. */
+/** Iteration limit. Only reached when the transfer probabilities are close to zero. */
 const ROUNDS_MAX = 100_000;
 
 /**
- * The classic protocols: whoever knows sends, whoever asks gets, and each message with the rumour is
- * lost with chance `loss`; what carries no rumour is never lost.
+ * Returns the transfer probabilities of the textbook protocols, in which only messages that carry
+ * the rumor are dropped, with probability `loss`.
  */
-export function classicChances(exchange: Exchange, loss: number): Chances {
+export function classicProbabilities(exchange: Exchange, loss: number): TransferProbabilities {
   return {
     pull: exchange === "push" ? 0 : 1 - loss,
     push: exchange === "pull" ? 0 : 1 - loss,
@@ -45,10 +48,10 @@ export function classicChances(exchange: Exchange, loss: number): Chances {
 }
 
 /**
- * Our exchange when every message is lost with chance `loss`: a pull takes two messages (summary,
- * update), a push three (summary, request, update).
+ * Returns the transfer probabilities when every message is dropped with probability `loss`. A pull
+ * takes two messages (summary, update) and a push three (summary, request, update).
  */
-export function everyMessageChances(exchange: Exchange, loss: number): Chances {
+export function lossyProbabilities(exchange: Exchange, loss: number): TransferProbabilities {
   return {
     pull: exchange === "push" ? 0 : (1 - loss) ** 2,
     push: exchange === "pull" ? 0 : (1 - loss) ** 3,
@@ -56,54 +59,55 @@ export function everyMessageChances(exchange: Exchange, loss: number): Chances {
 }
 
 /**
- * Rounds by the leading terms of theory: a phase of growth by 1 + pull + push a round, and one in
- * which the uninformed shrink by (1 - pull) e^-push a round, or, when no pull fails, are squared.
+ * Returns the leading terms of the expected round count. First the informed set grows by a factor
+ * of 1 + pull + push per round. Then the uninformed fraction shrinks by a factor of (1 - pull)
+ * e^-push per round, or is squared if pulls never fail.
  *
- * - push: log2 n + ln n (Frieze and Grimmett 1985; up to a constant: Pittel 1987); with chance s
- *   log_{1+s} n + ln n / s (Doerr, Huber and Levavi 2009, arXiv 1001.3056)
- * - pull: log2 n + log2 ln n (for its distribution Panagiotou and Reisser 2021, arXiv 2110.09044)
+ * - push: log2 n + ln n (Frieze and Grimmett 1985; up to a constant: Pittel 1987); with success
+ *   probability s, log_{1+s} n + ln n / s (Doerr, Huber and Levavi 2009, arXiv 1001.3056)
+ * - pull: log2 n + log2 ln n (distribution: Panagiotou and Reisser 2021, arXiv 2110.09044)
  * - push-pull: log3 n + O(ln ln n) (Karp, Schindelhauer, Shenker and Vöcking 2000)
  *
- * The rest follows in the same way; that such terms are right up to a constant, with failures too, is
- * shown by Doerr and Kostrygin (2017, arXiv 2303.11150).
+ * The other cases are derived analogously. Doerr and Kostrygin (2017, arXiv 2303.11150) show that
+ * these terms are accurate up to a constant, even with failures.
  */
-export function leadingRounds(robots: number, { pull, push }: Chances): number {
+export function leadingRounds(robots: number, { pull, push }: TransferProbabilities): number {
   const growth = Math.log(robots) / Math.log(1 + pull + push);
   if (pull === 1) return growth + Math.log2(Math.log(robots));
   return growth + Math.log(robots) / (push - Math.log(1 - pull));
 }
 
 /**
- * The expected course. Given I informed robots, one that is not stays so with chance
+ * Computes the expected spread. Given I informed robots, a robot stays uninformed with probability
  *
  * ```text
  * (1 - pull I / (n - 1)) (1 - push / (n - 1))^I
  * ```
  *
- * which is exact; that I then is what was expected is not, but nearly so once it is large (Pittel 1987
- * for push). The last robots learn nearly independently, so that all know it with chance e^-U when U
- * are expected not to; `rounds` sums the chances that it is not over yet. Chance at the start, while
- * few know it, is left out: it makes pull some 0.4 rounds slower than this says, and lossy ones up to
- * one round.
+ * The formula is exact. Replacing I with its expectation is a good approximation once I is large
+ * (Pittel 1987, for push). The last robots learn almost independently, so with U expected
+ * uninformed robots the spread is complete with probability e^-U; `rounds` sums the complementary
+ * probabilities. The model ignores variance in the first rounds, and therefore underestimates pull
+ * by about 0.4 rounds and lossy protocols by up to one round.
  *
- * @param legs Chances that a call that could pass the rumour on gets as far as the message with it;
- * absent: what comes before is never lost.
- * @throws RangeError when both chances are 0: nobody would ever learn it.
+ * @param legs Probabilities that an exchange gets as far as sending the rumor. By default, the
+ *   preceding messages are never dropped.
+ * @throws RangeError if both transfer probabilities are 0.
  *
  * @example
  * ```ts
- * import { classicChances, spread } from "./theory.ts";
- * console.log(spread(1000, classicChances("push-pull", 0)).rounds.toFixed(1)); // 9.0
+ * import { classicProbabilities, spread } from "./theory.ts";
+ * console.log(spread(1000, classicProbabilities("push-pull", 0)).rounds.toFixed(1)); // 9.0
  * ```
  */
 export function spread(
   robots: number,
-  { pull, push }: Chances,
-  legs: Chances = { pull: pull > 0 ? 1 : 0, push: push > 0 ? 1 : 0 },
-): Course {
+  { pull, push }: TransferProbabilities,
+  legs: TransferProbabilities = { pull: pull > 0 ? 1 : 0, push: push > 0 ? 1 : 0 },
+): SpreadPrediction {
   if (!(pull > 0 || push > 0)) {
     throw new RangeError(
-      `cannot spread a rumour because a chance must be above 0: got ${pull} and ${push}`,
+      `pull or push probability must be greater than 0, got ${pull} and ${push}`,
     );
   }
   const others = robots - 1;
@@ -112,38 +116,38 @@ export function spread(
   let payloads = 0;
   let missing = robots - 1;
   while (missing > UNINFORMED_END && informed.length <= ROUNDS_MAX) {
-    // A robot that still lacks it is itself among the missing, however few are expected.
-    const know = Math.min(robots - missing, others);
+    // An uninformed robot has at most n - 1 informed peers, even when `missing` is below 1.
+    const informedPeers = Math.min(robots - missing, others);
     rounds += -Math.expm1(-missing);
-    payloads += ((legs.pull + legs.push) * missing * know) / others;
-    missing *= (1 - (pull * know) / others) * (1 - push / others) ** know;
+    payloads += ((legs.pull + legs.push) * missing * informedPeers) / others;
+    missing *= (1 - (pull * informedPeers) / others) * (1 - push / others) ** informedPeers;
     informed.push(robots - missing);
   }
   return { informed, rounds, payloads: payloads / robots };
 }
 
-/** {@linkcode spread} for our exchange when every message is lost with chance `loss`. */
-export function spreadLossy(robots: number, exchange: Exchange, loss: number): Course {
+/** Computes {@linkcode spread} when every message is dropped with probability `loss`. */
+export function spreadLossy(robots: number, exchange: Exchange, loss: number): SpreadPrediction {
   const legs = {
     pull: exchange === "push" ? 0 : 1 - loss,
     push: exchange === "pull" ? 0 : (1 - loss) ** 2,
   };
-  return spread(robots, everyMessageChances(exchange, loss), legs);
+  return spread(robots, lossyProbabilities(exchange, loss), legs);
 }
 
 /**
- * Messages with the rumour that the classic push sends: whoever knows it sends it in every round until
- * the end, because it never hears who knows it already. Push-pull does the same, and answers those that ask
- * in vain of the rest.
+ * Returns the number of rumor messages per robot in the textbook protocols. With push, informed
+ * robots get no feedback and send in every round until the end. Push-pull adds the responses to
+ * uninformed robots.
  */
 export function classicPayloads(robots: number, exchange: Exchange, loss: number): number {
-  const course = spread(robots, classicChances(exchange, loss));
-  if (exchange === "pull") return course.payloads;
+  const prediction = spread(robots, classicProbabilities(exchange, loss));
+  if (exchange === "pull") return prediction.payloads;
   let sent = 0;
-  for (let round = 0; round < course.rounds; round++) {
-    const last = Math.min(1, course.rounds - round);
-    sent += last * course.informed[round]!;
+  for (let round = 0; round < prediction.rounds; round++) {
+    const last = Math.min(1, prediction.rounds - round);
+    sent += last * prediction.informed[round]!;
   }
-  const pulled = exchange === "push-pull" ? course.payloads / 2 : 0;
+  const pulled = exchange === "push-pull" ? prediction.payloads / 2 : 0;
   return sent / robots + pulled;
 }

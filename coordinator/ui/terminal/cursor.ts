@@ -1,13 +1,13 @@
 /**
- * Hides a terminal's cursor and always restores it: at the end, at an exception, when the process
- * is suspended, and when it quits.
+ * Hides the terminal cursor and restores it when the process exits, crashes, is suspended or
+ * receives SIGQUIT.
  *
  * @module
  */
 const HIDE = "\u001b[?25l";
 const SHOW = "\u001b[?25h";
 
-/** The part of `process` that is used. */
+/** Subset of `process` needed for signal handling. */
 export interface Signals {
   on(name: string, listener: () => void): unknown;
   off(name: string, listener: () => void): unknown;
@@ -17,14 +17,14 @@ export interface Signals {
 
 export class Cursor {
   readonly #write: (text: string) => void;
-  readonly #moved: () => void;
+  readonly #onMoved: () => void;
   readonly #process: Signals;
   #hidden = false;
 
-  /** @param moved Called when another program may have moved the cursor. */
-  constructor(write: (text: string) => void, moved: () => void, signals: Signals = process) {
+  /** @param onMoved Called when another program may have moved the cursor. */
+  constructor(write: (text: string) => void, onMoved: () => void, signals: Signals = process) {
     this.#write = write;
-    this.#moved = moved;
+    this.#onMoved = onMoved;
     this.#process = signals;
   }
 
@@ -51,14 +51,14 @@ export class Cursor {
 
   #suspend(): void {
     this.#write(SHOW);
-    this.#moved();
+    this.#onMoved();
     this.#process.kill(this.#process.pid, "SIGSTOP");
   }
 
-  /** After a SIGSTOP this is the first notification. */
+  /** SIGSTOP cannot be caught, so SIGCONT may be the only sign that the process was suspended. */
   #resume(): void {
     this.#write(HIDE);
-    this.#moved();
+    this.#onMoved();
   }
 
   #quit(): void {

@@ -1,14 +1,14 @@
 /**
- * What the live view draws with: Unicode blocks, or ASCII where the locale has nothing else.
+ * Character sets for the terminal view: Unicode blocks, with an ASCII fallback.
  *
  * @module
  */
 
 export interface Glyphs {
-  /** A bar's last cell, from nearly empty to full. */
+  /** Characters for the last cell of a bar, from nearly empty to full. */
   readonly cells: readonly string[];
   readonly rest: string;
-  /** A sparkline's heights, from nothing to all. */
+  /** Sparkline characters, from lowest to highest. */
   readonly heights: readonly string[];
   readonly ellipsis: string;
   readonly separator: string;
@@ -42,22 +42,24 @@ export const ASCII: Glyphs = {
   crown: "*",
 };
 
-/** A bar of `columns` as what is filled and what is left. It is full only for a fraction of 1. */
+/**
+ * Renders the filled and empty parts of a progress bar. The bar is full only when `fraction` is 1.
+ */
 export function bar(
   fraction: number,
   columns: number,
   { cells, rest }: Glyphs,
 ): { filled: string; left: string } {
   const full = cells.at(-1)!;
-  // Fractions such as 0.3 times 10 must not lose a step to rounding.
+  // The epsilon keeps floating-point error from rounding down by a full step.
   const steps = Math.floor(clamp(fraction) * columns * cells.length + 1e-9);
-  const whole = Math.floor(steps / cells.length);
+  const fullCells = Math.floor(steps / cells.length);
   const partial = steps % cells.length;
-  const filled = full.repeat(whole) + (partial > 0 ? cells[partial - 1]! : "");
-  return { filled, left: rest.repeat(columns - whole - (partial > 0 ? 1 : 0)) };
+  const filled = full.repeat(fullCells) + (partial > 0 ? cells[partial - 1]! : "");
+  return { filled, left: rest.repeat(columns - fullCells - (partial > 0 ? 1 : 0)) };
 }
 
-/** Fractions over time in at most `columns`; the newest is the last. */
+/** Renders a series of fractions, oldest first, downsampled to at most `columns` characters. */
 export function sparkline(
   fractions: readonly number[],
   columns: number,

@@ -1,6 +1,6 @@
 /**
- * A line on a terminal as pieces of text with a style each, so that it can be measured and cut
- * before it has escape sequences in it. Pure.
+ * Represents a terminal line as styled spans, so that it can be measured and truncated before
+ * escape sequences are added.
  *
  * @module
  */
@@ -10,7 +10,7 @@ import { headOf, textWidth } from "./text.ts";
 export type TextStyle = Extract<Parameters<typeof styleText>[0], string>;
 
 export interface TextSpan {
-  /** Plain: no escape sequences, no control characters. */
+  /** Must not contain escape sequences or control characters. */
   readonly text: string;
   readonly style?: TextStyle | undefined;
 }
@@ -25,32 +25,32 @@ export function lineWidth(line: TerminalLine): number {
   return line.reduce((width, { text }) => width + textWidth(text), 0);
 }
 
-/** The beginning of `line` that fits into `columns`. */
+/** Truncates `line` to `columns`, ending it with `ellipsis` if it is too long. */
 export function clipLine(line: TerminalLine, columns: number, ellipsis: string): TerminalLine {
   if (lineWidth(line) <= columns) return line;
   const kept: TextSpan[] = [];
-  // The ellipsis stands in the last columns, wherever the cut falls.
-  let room = columns - textWidth(ellipsis);
-  if (room < 0) return [];
+  // Reserve space for the ellipsis.
+  let remaining = columns - textWidth(ellipsis);
+  if (remaining < 0) return [];
   for (const piece of line) {
     const width = textWidth(piece.text);
-    if (width > room) {
-      kept.push({ ...piece, text: headOf(piece.text, room) + ellipsis });
+    if (width > remaining) {
+      kept.push({ ...piece, text: headOf(piece.text, remaining) + ellipsis });
       break;
     }
     kept.push(piece);
-    room -= width;
+    remaining -= width;
   }
   return kept;
 }
 
-/** Puts `right` at the right edge of `columns`, if both fit. */
+/** Left-aligns `left` and right-aligns `right`, with at least two spaces between them. */
 export function justify(left: TerminalLine, right: TerminalLine, columns: number): TerminalLine {
   const gap = columns - lineWidth(left) - lineWidth(right);
   return [...left, span(" ".repeat(Math.max(2, gap))), ...right];
 }
 
-/** Breaks `items` into lines of at most `columns`, each item whole where that is possible. */
+/** Wraps `items` into lines of at most `columns` without splitting an item. */
 export function wrapItems(
   items: readonly TextSpan[],
   columns: number,
@@ -71,7 +71,7 @@ export function wrapItems(
   return lines;
 }
 
-/** `line` with escape sequences. */
+/** Converts `line` to a string, with ANSI styles if `color` is true. */
 export function renderLine(line: TerminalLine, color: boolean): string {
   return line
     .map(({ text, style }) =>

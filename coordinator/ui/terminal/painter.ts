@@ -1,13 +1,13 @@
 /**
- * Keeps a block of lines at the end of what a terminal shows and rewrites only what changed. Between
- * two paintings the cursor stands at the beginning of the line below the block.
+ * Maintains a block of lines at the bottom of the terminal output and redraws only the changed
+ * lines. Between updates, the cursor is at the start of the line below the block.
  *
  * @module
  */
 import { plainText, textWidth } from "./text.ts";
 
 const ESC = "\u001b[";
-/** The terminal shows all of an update at once, or ignores what it does not know. */
+/** Synchronized output (DEC mode 2026) prevents flicker. Terminals without support ignore it. */
 const BEGIN_UPDATE = `${ESC}?2026h`;
 const END_UPDATE = `${ESC}?2026l`;
 const ERASE_LINE = `${ESC}K`;
@@ -15,7 +15,7 @@ const ERASE_BELOW = `${ESC}J`;
 
 export class Painter {
   readonly #write: (text: string) => void;
-  #shown: readonly string[] = [];
+  #painted: readonly string[] = [];
   #columns = 0;
 
   constructor(write: (text: string) => void) {
@@ -23,17 +23,17 @@ export class Painter {
   }
 
   /**
-   * Shows `lines` in place of those before; writes nothing when they are the same.
+   * Replaces the block with `lines`. Writes nothing if they are unchanged.
    *
-   * @param lines Each narrower than `columns`, or the terminal would wrap it.
-   * @param columns Width of the terminal now.
+   * @param lines Each line must be narrower than `columns`, or the terminal wraps it.
+   * @param columns Current terminal width.
    */
   paint(lines: readonly string[], columns: number): void {
-    const resized = columns !== this.#columns && this.#shown.length > 0;
+    const resized = columns !== this.#columns && this.#painted.length > 0;
     let output = resized ? this.#erase(columns) : "";
     this.#columns = columns;
-    const before = this.#shown;
-    // A cursor position relative to the block: the line below the last one.
+    const before = this.#painted;
+    // Cursor row relative to the top of the block.
     let row = before.length;
     lines.forEach((line, i) => {
       if (line === before[i]) return;
@@ -41,24 +41,24 @@ export class Painter {
       row = i + 1;
     });
     if (output === "" && lines.length === before.length) return;
-    this.#shown = [...lines];
+    this.#painted = [...lines];
     this.#flush(output + move(row, lines.length) + ERASE_BELOW);
   }
 
-  /** Puts a line above the block, where it stays; the next painting draws the block anew. */
-  above(line: string): void {
+  /** Prints a permanent line above the block. The next `paint` redraws the entire block. */
+  printAbove(line: string): void {
     this.#flush(`${this.#erase(this.#columns)}${line}${ERASE_LINE}\r\n`);
   }
 
-  /** The block stays as it is; the next painting begins a new one below the cursor. */
+  /** Leaves the current block on screen. The next `paint` starts a new block at the cursor. */
   leave(): void {
-    this.#shown = [];
+    this.#painted = [];
   }
 
-  /** Takes the block away: it may have been wrapped, now that the terminal is `columns` wide. */
+  /** Returns the sequence that erases the block, allowing for lines that wrapped after a resize. */
   #erase(columns: number): string {
-    const height = this.#shown.reduce((sum, line) => sum + wrappedHeight(line, columns), 0);
-    this.#shown = [];
+    const height = this.#painted.reduce((sum, line) => sum + wrappedHeight(line, columns), 0);
+    this.#painted = [];
     return move(height, 0) + ERASE_BELOW;
   }
 

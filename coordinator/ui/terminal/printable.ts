@@ -1,35 +1,38 @@
 /**
- * Makes untrusted bytes and texts safe and short for a terminal: anything can be written into a stream.
+ * Escapes and truncates untrusted strings and bytes for terminal output.
  *
  * @module
  */
 
 const DUMP_LINE_BYTES = 16;
 
-/** What a terminal would interpret or hide: controls, formats, unassigned, and separators of lines. */
+/**
+ * Control, format, unassigned and line separator characters, which a terminal would interpret or
+ * hide.
+ */
 const UNPRINTABLE = /[\p{C}\p{Zl}\p{Zp}]/gu;
 
-/** Needs no quotes in a shell. */
+/** Matches arguments that need no shell quoting. */
 const SHELL_PLAIN = /^[A-Za-z0-9_./:=@%+,~-]+$/;
 
-/** `text` with everything that is not printable written as an escape. */
+/** Replaces unprintable characters with Unicode escapes. */
 export function printable(text: string): string {
-  return text.replaceAll(UNPRINTABLE, escapeOf);
+  return text.replaceAll(UNPRINTABLE, escapeCharacter);
 }
 
-/** `text` in double quotes, as in JSON. */
+/** Quotes `text` as in JSON and escapes unprintable characters. */
 export function quotePrintable(text: string): string {
-  return JSON.stringify(text).replaceAll(UNPRINTABLE, escapeOf);
+  return JSON.stringify(text).replaceAll(UNPRINTABLE, escapeCharacter);
 }
 
-/** A word for a shell: in quotes where it needs them. */
+/** Quotes a shell argument if necessary. */
 export function shellQuote(text: string): string {
   return SHELL_PLAIN.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
 }
 
 export type TextOrHex = { readonly text: string } | { readonly hex: string };
 
-/** A value as text, where it is UTF-8, else as hexadecimal digits. */
+/** Decodes bytes as UTF-8, falling back to hexadecimal. */
 export function textOrHex(bytes: Uint8Array): TextOrHex {
   try {
     return { text: new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes) };
@@ -38,15 +41,15 @@ export function textOrHex(bytes: Uint8Array): TextOrHex {
   }
 }
 
-/** A value as `"text"` or `0x00ff`, cut after `charactersMax` characters. */
+/** Formats a value as `"text"` or `0x00ff`, truncated to `charactersMax` characters. */
 export function showValue(value: TextOrHex, charactersMax = 64): string {
-  const whole = "text" in value ? value.text : value.hex;
-  const cut = whole.slice(0, charactersMax);
-  const shown = "text" in value ? quotePrintable(cut) : `0x${cut}`;
-  return cut === whole ? shown : `${shown}… (${whole.length} characters)`;
+  const full = "text" in value ? value.text : value.hex;
+  const truncated = full.slice(0, charactersMax);
+  const formatted = "text" in value ? quotePrintable(truncated) : `0x${truncated}`;
+  return truncated === full ? formatted : `${formatted}… (${full.length} characters)`;
 }
 
-/** The first `bytesMax` bytes, 16 in a line: offset, hexadecimal, ASCII. */
+/** Formats up to `bytesMax` bytes as a hex dump with 16 bytes per line. */
 export function hexdump(bytes: Uint8Array, bytesMax: number): string[] {
   const lines: string[] = [];
   const end = Math.min(bytes.length, bytesMax);
@@ -63,7 +66,7 @@ export function hexdump(bytes: Uint8Array, bytesMax: number): string[] {
   return lines;
 }
 
-/** Ascending indexes as ranges, such as `0-4,7`; an ellipsis stands for what is beyond `max`. */
+/** Formats ascending indexes as ranges, such as `0-4,7`. Truncates after `max` ranges. */
 export function ranges(indexes: Iterable<number>, max = 16): string {
   const parts: [number, number][] = [];
   for (const index of indexes) {
@@ -79,6 +82,6 @@ function join(parts: readonly (readonly [number, number])[]): string {
   return parts.map(([from, to]) => (from === to ? `${from}` : `${from}-${to}`)).join(",");
 }
 
-function escapeOf(character: string): string {
+function escapeCharacter(character: string): string {
   return `\\u{${character.codePointAt(0)!.toString(16)}}`;
 }

@@ -1,10 +1,10 @@
 /**
- * How far a long experiment is: a bar with its rate and the time that remains, drawn over in place.
+ * Terminal progress bar with throughput and estimated time remaining.
  *
  * @module
  */
 import { Cursor, type Signals } from "./cursor.ts";
-import { counted, grouped } from "../../../robots/engine/format.ts";
+import { pluralize, formatThousands } from "../../../robots/engine/format.ts";
 import { bar, type Glyphs } from "./glyphs.ts";
 import { clipLine, type TerminalLine, renderLine, span } from "./line.ts";
 import { Painter } from "./painter.ts";
@@ -12,17 +12,17 @@ import { canRedraw, glyphsOf, hasColor, type Output, type Terminal } from "./ter
 
 const BAR_COLUMNS = 24;
 
-/** If the terminal does not report its size. */
+/** Fallback width for terminals that do not report their size. */
 const COLUMNS_DEFAULT = 80;
 
-/** Before that a rate is mostly the time that threads take to start. */
+/** Delay before the rate is shown, because thread startup dominates earlier measurements. */
 const RATE_MS_MIN = 500;
 
 export interface RobotProgress {
   readonly done: number;
   readonly total: number;
   readonly elapsedMs: number;
-  /** What is counted, in the singular: `seed`. */
+  /** Singular name of the counted unit, such as `seed`. */
   readonly noun: string;
   readonly note?: string;
 }
@@ -30,12 +30,14 @@ export interface RobotProgress {
 /** Shows progress on a terminal; elsewhere it does nothing. */
 export interface ProgressView {
   show(progress: RobotProgress): void;
-  /** Idempotent. */
+  /** Removes the bar and restores the cursor. Idempotent. */
   close(): void;
 }
 
-/** A bar on `stream` if that is a terminal which can be drawn over, or nothing at all. */
-export function progressOn(
+/**
+ * Creates a progress bar on `stream`, or a no-op view if the stream is not an interactive terminal.
+ */
+export function createProgressView(
   stream: Terminal & Output,
   env: NodeJS.ProcessEnv = process.env,
   signals: Signals = process,
@@ -76,7 +78,7 @@ class ProgressBar implements ProgressView {
 export function progressLine(progress: RobotProgress, glyphs: Glyphs): TerminalLine {
   const { done, total, elapsedMs, noun, note } = progress;
   const { filled, left } = bar(total > 0 ? done / total : 0, BAR_COLUMNS, glyphs);
-  const parts = [`${grouped(done)} of ${counted(total, noun)}`];
+  const parts = [`${formatThousands(done)} of ${pluralize(total, noun)}`];
   if (elapsedMs >= RATE_MS_MIN && done > 0) {
     const perSecond = (done * 1000) / elapsedMs;
     parts.push(`${rateText(perSecond)} ${noun}s/s`);
@@ -92,14 +94,14 @@ export function progressLine(progress: RobotProgress, glyphs: Glyphs): TerminalL
 }
 
 function rateText(perSecond: number): string {
-  return perSecond >= 10 ? grouped(Math.round(perSecond)) : perSecond.toFixed(1);
+  return perSecond >= 10 ? formatThousands(Math.round(perSecond)) : perSecond.toFixed(1);
 }
 
-/** Such as `47 s`, `3 min 5 s`, `2 h 10 min`. */
+/** Formats a duration, such as `47 s`, `3 min 5 s` or `2 h 10 min`. */
 export function durationText(seconds: number): string {
-  const whole = Math.ceil(seconds);
-  if (whole < 60) return `${whole} s`;
-  const minutes = Math.floor(whole / 60);
-  if (minutes < 60) return `${minutes} min ${whole % 60} s`;
+  const rounded = Math.ceil(seconds);
+  if (rounded < 60) return `${rounded} s`;
+  const minutes = Math.floor(rounded / 60);
+  if (minutes < 60) return `${minutes} min ${rounded % 60} s`;
   return `${Math.floor(minutes / 60)} h ${minutes % 60} min`;
 }

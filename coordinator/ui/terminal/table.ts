@@ -9,18 +9,18 @@ export type TableStyle = Extract<Parameters<typeof styleText>[0], string>;
 
 export interface Column {
   readonly title: string;
-  /** For numbers. */
+  /** Whether to right-align the column. */
   readonly right?: boolean;
 }
 
 export type Cell = string | { readonly text: string; readonly style: TableStyle };
 
-/** `text` in a color, if `stream` is a terminal with colors. */
+/** Applies `style` to `text` if `stream` supports color. */
 export function styled(style: TableStyle, text: string, stream: NodeJS.WritableStream): string {
   return styleText(style, text, { stream, validateStream: true });
 }
 
-/** The lines of a table with its titles; columns are as wide as what is in them. */
+/** Renders a table with a header row, sizing each column to its content. */
 export function table(
   columns: readonly Column[],
   rows: readonly (readonly Cell[])[],
@@ -37,7 +37,7 @@ export function table(
   );
 }
 
-/** Padding stands outside of the style: colours have no width. */
+/** Pads a cell based on its unstyled text, because escape sequences have no width. */
 function field(
   cell: Cell | undefined,
   width: number,
@@ -45,9 +45,9 @@ function field(
   stream: NodeJS.WritableStream,
 ): string {
   const text = textOf(cell);
-  const shown = typeof cell === "object" ? styled(cell.style, text, stream) : text;
+  const content = typeof cell === "object" ? styled(cell.style, text, stream) : text;
   const padding = " ".repeat(width - text.length);
-  return right ? padding + shown : shown + padding;
+  return right ? padding + content : content + padding;
 }
 
 function textOf(cell: Cell | undefined): string {

@@ -1,13 +1,13 @@
 /**
- * What a terminal can do, by its stream and the environment.
+ * Detects terminal capabilities from the output stream and environment variables.
  *
  * @module
  */
 import { ASCII, type Glyphs, UNICODE } from "./glyphs.ts";
 
-/** The part of `process.stdout` that is used; its size may change. */
+/** Subset of `process.stdout` needed for drawing. The size may change at any time. */
 export interface Terminal {
-  /** 0 or absent when it is unknown. */
+  /** Width, or 0 or absent if unknown. */
   readonly columns?: number;
   readonly rows?: number;
   write(text: string): unknown;
@@ -20,19 +20,23 @@ export interface Output {
 
 type Environment = NodeJS.ProcessEnv;
 
+/** Returns whether `output` is an interactive terminal outside CI. */
 export function canRedraw(output: Output, env: Environment): boolean {
   if (output.isTTY !== true || env["TERM"] === "dumb") return false;
   const ci = env["CI"] ?? "";
   return ci === "" || ci === "0" || ci === "false";
 }
 
-/** Whether `output` is a terminal with colours, and NO_COLOR does not forbid them. */
+/** Returns whether `output` is a color terminal and NO_COLOR is not set. */
 export function hasColor(output: Output, env: Environment): boolean {
   if (output.isTTY !== true || (env["NO_COLOR"] ?? "") !== "") return false;
   return output.hasColors?.(env) === true;
 }
 
-/** Unicode if the locale says so; the first variable that is set decides, as POSIX has it. */
+/**
+ * Selects Unicode glyphs for UTF-8 locales and ASCII otherwise. Locale variables follow POSIX
+ * precedence.
+ */
 export function glyphsOf(env: Environment): Glyphs {
   if (env["WT_SESSION"] !== undefined) return UNICODE; // Windows Terminal
   const locale = env["LC_ALL"] || env["LC_CTYPE"] || env["LANG"] || "";

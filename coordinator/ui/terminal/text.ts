@@ -1,62 +1,54 @@
 /**
- * Measures and cuts text by terminal columns. Texts may come from other machines, so control characters are
- * removed. Pure.
+ * Measures, truncates and sanitizes text for terminal output.
  *
  * @module
  */
+import { createRequire } from "node:module";
 import { stripVTControlCharacters } from "node:util";
 
-/** Controls, formats, unassigned, and separators of lines. */
+/** Control, format, unassigned and line separator characters. */
 const UNPRINTABLE = /[\p{C}\p{Zl}\p{Zp}]/gu;
 
-/** What nearly every text here is made of: one column each. */
+/** Fast path for ASCII and the single-column glyphs that make up almost all output. */
 const NARROW = /^[\x20-\x7e·×…─-▟✓✗♛]*$/;
 
-const ZERO_WIDTH = /^\p{M}+$/u;
-
-/** East Asian wide characters, and emoji, which most terminals draw as wide. */
-const WIDE =
-  /\p{Emoji_Presentation}|\ufe0f|[\u1100-\u115f\u2e80-\u303e\u3041-\ua4cf\ua960-\ua97f\uac00-\ud7a3\uf900-\ufaff\ufe30-\ufe6f\uff01-\uff60\uffe0-\uffe6\u{1b000}-\u{1b2ff}\u{20000}-\u{3fffd}]/u;
+const require = createRequire(import.meta.url);
+let stringWidth: ((text: string) => number) | undefined;
 
 const graphemes = new Intl.Segmenter("en", { granularity: "grapheme" });
 
-/** `text` without escape sequences and control characters. */
+/** Strips escape sequences and control characters. */
 export function plainText(text: string): string {
   return stripVTControlCharacters(text).replaceAll(UNPRINTABLE, "");
 }
 
-/** Columns that `text` takes; it must be plain. */
+/** Returns the display width of plain text, in columns. */
 export function textWidth(text: string): number {
   if (NARROW.test(text)) return text.length;
-  let width = 0;
-  for (const { segment } of graphemes.segment(text)) width += graphemeWidth(segment);
-  return width;
+  // Loaded lazily: compiling its Unicode patterns would slow down every CLI start.
+  stringWidth ??= (require("string-width") as typeof import("string-width")).default;
+  return stringWidth(text);
 }
 
-/** The beginning of `text` that fits into `columns`. */
+/** Returns the longest prefix of `text` that fits in `columns`. */
 export function headOf(text: string, columns: number): string {
   let head = "";
   let width = 0;
   for (const { segment } of graphemes.segment(text)) {
-    width += graphemeWidth(segment);
+    width += textWidth(segment);
     if (width > columns) break;
     head += segment;
   }
   return head;
 }
 
-/** `text`, or what of it fits into `columns` together with `ellipsis`. */
+/** Truncates `text` to `columns`, ending it with `ellipsis` if it is too long. */
 export function clipText(text: string, columns: number, ellipsis: string): string {
   if (textWidth(text) <= columns) return text;
-  const room = columns - textWidth(ellipsis);
-  return room < 0 ? "" : headOf(text, room) + ellipsis;
+  const available = columns - textWidth(ellipsis);
+  return available < 0 ? "" : headOf(text, available) + ellipsis;
 }
 
 export function padText(text: string, columns: number): string {
   return text + " ".repeat(Math.max(0, columns - textWidth(text)));
-}
-
-function graphemeWidth(grapheme: string): number {
-  if (ZERO_WIDTH.test(grapheme)) return 0;
-  return WIDE.test(grapheme) ? 2 : 1;
 }

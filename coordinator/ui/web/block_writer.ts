@@ -1,21 +1,21 @@
 /**
- * Writes a run's events in columns, for {@linkcode Run} in the browser to read. Events must come in the order
- * of their times.
+ * Encodes a run's events as columnar blocks for {@linkcode Run} to read in the browser. Events must
+ * be added in chronological order.
  *
  * @module
  */
-import { FATES, type Fate } from "./client/fates.ts";
+import { DELIVERY_OUTCOMES, type DeliveryOutcome } from "./client/delivery_outcome.ts";
 import type { MessageBlock } from "./client/messages.ts";
 import { type Condition, CONDITIONS, type RobotBlock } from "./client/robots.ts";
 import type { RunBlock } from "./client/run.ts";
 
-/** Events in a block: some megabytes as text. */
+/** Events per block; a few megabytes of JSON. */
 const BLOCK_EVENTS = 20_000;
 
 export interface MessageFacts {
   readonly src: string;
   readonly dest: string;
-  /** Asked for only once for each message. */
+  /** Returns the message body. Called once per message. */
   readonly body: () => string;
 }
 
@@ -26,33 +26,33 @@ type Columns<Block> = {
 export class BlockWriter {
   readonly #names = new Map<string, number>();
   readonly #indexes = new Map<number | string, number>();
-  /** Of this block. */
+  /** String table of the current block. */
   readonly #texts = new Map<string, number>();
-  #messages = noMessages();
-  #robots = noRobots();
+  #messages = emptyMessageBlock();
+  #robots = emptyRobotBlock();
   #messageUs = 0;
   #robotUs = 0;
 
-  /** Whether there is enough for a block. */
+  /** Whether the current block has reached its target size. */
   get isFull(): boolean {
-    return this.#messages.fates.length + this.#robots.robots.length >= BLOCK_EVENTS;
+    return this.#messages.outcomes.length + this.#robots.robots.length >= BLOCK_EVENTS;
   }
 
   get isEmpty(): boolean {
-    return this.#messages.fates.length + this.#robots.robots.length === 0;
+    return this.#messages.outcomes.length + this.#robots.robots.length === 0;
   }
 
-  /** @param id Names the message in all its events. */
+  /** Records a message event. All events of one message share its `id`. */
   message(
     atUs: number,
-    fate: Exclude<Fate, "under way">,
+    outcome: Exclude<DeliveryOutcome, "in flight">,
     id: number | string,
     facts: MessageFacts,
   ): void {
     const block = this.#messages;
     const index = this.#indexes.get(id);
-    // Small numbers pack well: messages since this one, time since the event before.
-    block.backs.push(index === undefined ? 0 : this.#indexes.size - index);
+    // Message indexes and timestamps are delta-encoded, because small numbers compress well.
+    block.backRefs.push(index === undefined ? 0 : this.#indexes.size - index);
     if (index === undefined) {
       this.#indexes.set(id, this.#indexes.size);
       block.src.push(this.#nameIndex(facts.src));
@@ -60,11 +60,11 @@ export class BlockWriter {
       block.bodies.push(this.#textIndex(facts.body()));
     }
     block.stepsUs.push(atUs - this.#messageUs);
-    block.fates.push(FATES.indexOf(fate));
+    block.outcomes.push(DELIVERY_OUTCOMES.indexOf(outcome));
     this.#messageUs = atUs;
   }
 
-  /** From now on a robot is in this condition and knows so much. */
+  /** Records a robot's new condition and the number of words it knows. */
   robot(atUs: number, robot: number, condition: Condition, known: number): void {
     const block = this.#robots;
     block.stepsUs.push(atUs - this.#robotUs);
@@ -74,11 +74,11 @@ export class BlockWriter {
     this.#robotUs = atUs;
   }
 
-  /** Everything since the last block. */
+  /** Returns the current block and starts a new one. */
   take(): RunBlock {
     const block = { messages: this.#messages, robots: this.#robots };
-    this.#messages = noMessages();
-    this.#robots = noRobots();
+    this.#messages = emptyMessageBlock();
+    this.#robots = emptyRobotBlock();
     this.#texts.clear();
     return block;
   }
@@ -99,10 +99,19 @@ export class BlockWriter {
   }
 }
 
-function noMessages(): Columns<MessageBlock> {
-  return { names: [], src: [], dest: [], texts: [], bodies: [], stepsUs: [], fates: [], backs: [] };
+function emptyMessageBlock(): Columns<MessageBlock> {
+  return {
+    names: [],
+    src: [],
+    dest: [],
+    texts: [],
+    bodies: [],
+    stepsUs: [],
+    outcomes: [],
+    backRefs: [],
+  };
 }
 
-function noRobots(): Columns<RobotBlock> {
+function emptyRobotBlock(): Columns<RobotBlock> {
   return { stepsUs: [], robots: [], conditions: [], known: [] };
 }

@@ -1,11 +1,11 @@
 /**
- * HTML from data: whatever is put into a template is text, unless it was made by a template itself. What
- * nodes write ends up here, so nothing else in the page builds markup.
+ * HTML templates that escape interpolated values. Pages include untrusted node output, so all
+ * markup that contains data must be built with this module.
  *
  * @module
  */
 
-/** Markup. Only {@linkcode html} and {@linkcode markup} make it. */
+/** Trusted markup. Create instances with {@linkcode html} or {@linkcode markup}. */
 export class Html {
   readonly text: string;
 
@@ -14,11 +14,12 @@ export class Html {
   }
 }
 
-/** What may stand in a template. `undefined` and `false` are nothing. */
+/** A template value. `undefined` and `false` render as the empty string. */
 export type HtmlPart = Html | string | number | undefined | false | readonly HtmlPart[];
 
 /**
- * A template whose values are escaped. Attributes must stand in double quotes.
+ * Builds markup from a tagged template, escaping its values. Attribute values must be
+ * double-quoted.
  *
  * @example
  * ```ts
@@ -31,17 +32,17 @@ export function html(strings: TemplateStringsArray, ...parts: readonly HtmlPart[
   return new Html(pieces.join(""));
 }
 
-/** Trusted markup, not escaped. Never for data of a run. */
+/** Marks a string as trusted markup, without escaping. Never pass run data. */
 export function markup(text: string): Html {
   return new Html(text);
 }
 
-/** A style sheet, to the letter: a policy names it by its hash. */
+/** Wraps CSS in a `<style>` element verbatim, so that its Content Security Policy hash matches. */
 export function styleElement(style: string): Html {
   return markup(`<style>${style}</style>`);
 }
 
-/** What hides, or turns round what stands beside it. Line ends and tabs are fine. */
+/** Control characters (except newline and tab) and bidirectional formatting characters. */
 const HIDDEN = /(?![\n\t])[\p{Cc}\u200e\u200f\u202a-\u202e\u2066-\u2069]/gu;
 
 const ENTITIES: Readonly<Record<string, string>> = {
@@ -52,11 +53,17 @@ const ENTITIES: Readonly<Record<string, string>> = {
   "'": "&#39;",
 };
 
+/** Escapes text for HTML or XML content and quoted attribute values. */
+export function escapeXml(text: string): string {
+  return text.replaceAll(/[&<>"']/g, (character) => ENTITIES[character]!);
+}
+
 function textOf(part: HtmlPart): string {
   if (part === undefined || part === false) return "";
   if (part instanceof Html) return part.text;
   if (typeof part === "object") return part.map(textOf).join("");
-  return String(part)
-    .replaceAll(/[&<>"']/g, (character) => ENTITIES[character]!)
-    .replaceAll(HIDDEN, (character) => `\\u{${character.codePointAt(0)!.toString(16)}}`);
+  return escapeXml(String(part)).replaceAll(
+    HIDDEN,
+    (character) => `\\u{${character.codePointAt(0)!.toString(16)}}`,
+  );
 }

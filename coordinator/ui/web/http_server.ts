@@ -1,5 +1,6 @@
 /**
- * What servers of pages have in common: they listen or say why not, end at once, and keep other sites out.
+ * Shared HTTP server for the web UIs, with security headers, readable listen errors and immediate
+ * shutdown.
  *
  * @module
  */
@@ -9,27 +10,31 @@ import { UserError } from "../../../robots/platform/user_error.ts";
 
 export interface PageServer {
   readonly url: string;
-  /** Closes at once, open connections included. */
+  /** Stops the server and closes all open connections immediately. */
   close(): Promise<void>;
 }
 
-/** Answers one request; a connection whose answer fails is closed. */
-export type Answer = (request: IncomingMessage, response: ServerResponse) => Promise<void>;
+/** Handles one request. If the promise rejects, the connection is destroyed. */
+export type RequestHandler = (request: IncomingMessage, response: ServerResponse) => Promise<void>;
 
 /**
- * Serves GET and HEAD.
+ * Starts an HTTP server that passes each request to `handler`.
  *
- * @throws UserError when the port is not to be had.
+ * @throws UserError if the address cannot be bound.
  */
-export async function servePages(answer: Answer, port: number, host: string): Promise<PageServer> {
+export async function servePages(
+  handler: RequestHandler,
+  port: number,
+  host: string,
+): Promise<PageServer> {
   const server = createServer((request, response) => {
     for (const [name, value] of Object.entries(HEADERS)) response.setHeader(name, value);
-    answer(request, response).catch(() => response.destroy());
+    handler(request, response).catch(() => response.destroy());
   });
   await new Promise<void>((resolve, reject) => {
     server.once("error", ({ code, message }: NodeJS.ErrnoException) => {
-      const why = REASONS[code ?? ""] ?? message;
-      reject(new UserError(`cannot serve on ${host} because port ${port} must be free: ${why}`));
+      const reason = REASONS[code ?? ""] ?? message;
+      reject(new UserError(`cannot listen on ${host} port ${port}: ${reason}`));
     });
     server.listen(port, host, resolve);
   });
@@ -53,8 +58,8 @@ const HEADERS = {
 };
 
 const REASONS: Readonly<Record<string, string>> = {
-  EADDRINUSE: "somebody else uses it; choose another --port",
-  EACCES: "it needs more rights; choose another --port",
-  EADDRNOTAVAIL: "this machine has no such address; choose another --host",
-  ENOTFOUND: "there is no such host",
+  EADDRINUSE: "address already in use; choose another --port",
+  EACCES: "permission denied; choose another --port",
+  EADDRNOTAVAIL: "address not available on this machine; choose another --host",
+  ENOTFOUND: "host not found",
 };

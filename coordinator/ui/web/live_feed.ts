@@ -1,90 +1,80 @@
 /**
- * Server-sent events that can be resumed: who comes late, or back, is told all that it has missed.
+ * Event feed of the live pages. New and reconnecting clients receive the events they missed.
  *
  * @module
  */
 import { randomBytes } from "node:crypto";
 import type { ServerResponse } from "node:http";
+import { formatEvent, SseFeed } from "./sse_feed.ts";
 
-/** What is kept for those who come later. */
+/** Size limit of the replay history. */
 const HISTORY_BYTES_MAX = 32 * 1024 * 1024;
 
-/** A reader that is so far behind is cut off, and comes back by itself. */
+/**
+ * A client whose send buffer exceeds this size is disconnected. Browsers reconnect automatically.
+ */
 const BACKLOG_BYTES_MAX = 64 * 1024 * 1024;
 
-/** What a browser that does not read gets to take the rest. */
-const LEAVE_MS = 1000;
+/** Time allowed for a slow client to read the remaining events at shutdown. */
+const CLOSE_TIMEOUT_MS = 1000;
 
-/** How soon a browser tries again. */
+/** Reconnection delay sent to clients. */
 const RETRY_MS = 1000;
 
 export class LiveFeed {
-  /** Tells the numbers of this process from those of an earlier one at the same address. */
-  readonly #generation = randomBytes(4).toString("hex");
-  readonly #listeners = new Set<ServerResponse>();
-  #history: string[] = [];
-  #first = 0;
+  readonly #feed = new SseFeed(randomBytes(4).toString("hex"));
   #bytes = 0;
 
-  /** Whether so much was said that it is time to begin anew. */
+  /** Whether the history exceeds its size limit and should be cleared. */
   get isFull(): boolean {
     return this.#bytes > HISTORY_BYTES_MAX;
   }
 
   get listeners(): number {
-    return this.#listeners.size;
+    return this.#feed.subscribers.size;
   }
 
-  /** @param value Must be JSON. */
-  say(event: string, value: unknown): void {
-    const id = `${this.#generation}-${this.#first + this.#history.length}`;
-    const text = `id: ${id}\nevent: ${event}\ndata: ${JSON.stringify(value)}\n\n`;
-    this.#history.push(text);
+  /**
+   * Sends an event to all clients and appends it to the history. `value` must be JSON-serializable.
+   */
+  publish(event: string, value: unknown): void {
+    const text = this.#feed.idLine(this.#feed.end + 1) + formatEvent(event, JSON.stringify(value));
+    this.#feed.append(text);
     this.#bytes += text.length;
-    for (const listener of this.#listeners) {
-      if (listener.writableLength > BACKLOG_BYTES_MAX) listener.destroy();
-      else listener.write(text);
+    for (const { response } of this.#feed.subscribers) {
+      if (response.writableLength > BACKLOG_BYTES_MAX) response.destroy();
+      else response.write(text);
     }
   }
 
-  /** Who comes from now on is not told what was before. */
-  forget(): void {
-    this.#first += this.#history.length;
-    this.#history = [];
+  /** Discards the replay history. */
+  clearHistory(): void {
+    this.#feed.discard(Infinity);
     this.#bytes = 0;
   }
 
   /**
-   * Answers a browser until it goes.
+   * Streams events to a client until it disconnects.
    *
-   * @param lastId Of the last event that it knows, if it was here before.
+   * @param lastId ID of the last event received by a reconnecting client.
    */
   listen(response: ServerResponse, lastId: string | undefined): void {
-    response.writeHead(200, { "Content-Type": "text/event-stream" });
+    const missed = this.#feed.takeUnsent(this.#feed.subscribe(response, lastId));
     response.write(`retry: ${RETRY_MS}\n\n`);
-    response.write(this.#history.slice(this.#missed(lastId)).join(""));
-    response.write("event: present\ndata: 0\n\n");
-    this.#listeners.add(response);
-    response.on("close", () => this.#listeners.delete(response));
+    response.write((missed ?? this.#feed.entries).join(""));
+    response.write(formatEvent("present", "0"));
   }
 
-  /** Ends all answers, once they have left. */
+  /** Flushes and closes all streams. */
   async end(): Promise<void> {
-    const left = [...this.#listeners].map(
-      (listener) =>
+    const closed = [...this.#feed.subscribers].map(
+      ({ response }) =>
         new Promise<void>((resolve) => {
-          listener.once("close", resolve);
-          listener.end();
-          setTimeout(() => listener.destroy(), LEAVE_MS).unref();
+          response.once("close", resolve);
+          response.end();
+          setTimeout(() => response.destroy(), CLOSE_TIMEOUT_MS).unref();
         }),
     );
-    await Promise.all(left);
-  }
-
-  /** How many of the history a browser knows. */
-  #missed(lastId = ""): number {
-    const [generation, number] = lastId.split("-");
-    const known = Number(number) + 1 - this.#first;
-    return generation === this.#generation && known >= 0 ? known : 0;
+    await Promise.all(closed);
   }
 }

@@ -1,5 +1,5 @@
 /**
- * Serves a page about something that goes on. It reads and nothing else, unless it is given a way to control.
+ * Serves a live page, its event feed and metrics. Read-only unless a command handler is provided.
  *
  * @module
  */
@@ -15,81 +15,88 @@ import { UserError } from "../../../robots/platform/user_error.ts";
 import { sha256 } from "../../../robots/storage/write_atomically.ts";
 import { type PageServer, servePages } from "./http_server.ts";
 import type { LiveFeed } from "./live_feed.ts";
-
-const METRICS_TYPE = "text/plain; version=0.0.4; charset=utf-8";
+import { METRICS_CONTENT_TYPE } from "./prometheus.ts";
 
 export interface LiveServerOptions {
   readonly feed: LiveFeed;
   readonly page: string;
-  /** For Prometheus. */
+  /** Returns metrics in the Prometheus text format. */
   readonly metrics?: () => string;
   readonly port: number;
-  /** Anything but loopback needs a token, which is in the address that is returned. */
+  /**
+   * Address to bind. Non-loopback addresses require an access token, which is included in the
+   * returned URL.
+   */
   readonly host: string;
-  /** Does what somebody has ordered on the page; a `UserError` says why not. Absent: nobody can. */
-  readonly obey?: ((order: unknown) => Promise<void>) | undefined;
+  /**
+   * Executes a command from the page, or throws `UserError` to reject it. If omitted, commands are
+   * disabled.
+   */
+  readonly execute?: ((command: unknown) => Promise<void>) | undefined;
 }
 
 const LOOPBACK = ["127.0.0.1", "::1", "localhost"];
 
-const ORDER_BYTES_MAX = 10_000;
+const COMMAND_BYTES_MAX = 10_000;
 
-/** @throws UserError when the port is not to be had. */
+/** Starts the live server. @throws UserError if the address cannot be bound. */
 export async function serveLive(options: LiveServerOptions): Promise<PageServer> {
   const { port, host } = options;
   const token = LOOPBACK.includes(host) ? undefined : randomBytes(16).toString("hex");
-  const listener = getRequestListener(appOf(options, token).fetch);
+  const listener = getRequestListener(createApp(options, token).fetch);
   const server = await servePages(listener, port, host);
   return token === undefined ? server : { ...server, url: `${server.url}?token=${token}` };
 }
 
-function appOf(
-  { feed, page, metrics, obey }: LiveServerOptions,
+function createApp(
+  { feed, page, metrics, execute }: LiveServerOptions,
   token: string | undefined,
 ): Hono<{ Bindings: HttpBindings }> {
   const app = new Hono<{ Bindings: HttpBindings }>();
   app.use(async (c, next) => {
     if (token === undefined) {
-      if (isOurs(c.req.header("host"))) return next();
-      return c.text("This server must be called by a number or as localhost.\n", 403);
+      if (isAllowedHost(c.req.header("host"))) return next();
+      return c.text("The Host header must be an IP address or localhost.\n", 403);
     }
-    // No other site knows it, whatever name leads here.
-    if (isSame(c.req.query("token") ?? "", token)) return next();
-    return c.text("This address needs its token.\n", 403);
+    // Other sites do not know the token, so no Host check is needed.
+    if (constantTimeEqual(c.req.query("token") ?? "", token)) return next();
+    return c.text("Missing or invalid access token.\n", 403);
   });
   app.use(methodNotAllowed({ app }));
   app.get("/", (c) => c.html(page));
   app.get("/events", (c) => {
-    // A browser names it by itself only where a connection was lost.
+    // Browsers send Last-Event-ID only on automatic reconnects, so the page also passes `last`.
     feed.listen(c.env.outgoing, c.req.header("last-event-id") ?? c.req.query("last"));
     return RESPONSE_ALREADY_SENT;
   });
   if (metrics !== undefined)
-    app.get("/metrics", (c) => c.body(metrics(), 200, { "Content-Type": METRICS_TYPE }));
-  app.post("/orders", bodyLimit({ maxSize: ORDER_BYTES_MAX }), async (c) => {
-    if (obey === undefined) return c.text("The server now runs without --control.", 403);
-    // Browsers let pages of other sites send forms and plain text without asking, and no JSON.
+    app.get("/metrics", (c) => c.body(metrics(), 200, { "Content-Type": METRICS_CONTENT_TYPE }));
+  app.post("/commands", bodyLimit({ maxSize: COMMAND_BYTES_MAX }), async (c) => {
+    if (execute === undefined)
+      return c.text("Commands are disabled. Restart the server with --control.", 403);
+    // CSRF protection: unlike forms and plain text, cross-site JSON requires a CORS preflight.
     const [type = ""] = (c.req.header("content-type") ?? "").split(";");
-    if (type.trim().toLowerCase() !== "application/json") return c.text("JSON is needed\n", 415);
-    await obey(await c.req.json());
+    if (type.trim().toLowerCase() !== "application/json")
+      return c.text("Content-Type must be application/json.\n", 415);
+    await execute(await c.req.json());
     return c.body(null, 204);
   });
   app.onError((error, c) => {
     if (error instanceof HTTPException) return error.getResponse();
-    const isUsers = error instanceof UserError || error instanceof SyntaxError;
-    return c.text(error.message, isUsers ? 400 : 500);
+    const isClientError = error instanceof UserError || error instanceof SyntaxError;
+    return c.text(error.message, isClientError ? 400 : 500);
   });
   return app;
 }
 
-/** Digests have one length, and say nothing by the time that comparing them takes. */
-function isSame(given: string, wanted: string): boolean {
-  const [a, b] = [given, wanted].map((text) => Buffer.from(sha256(Buffer.from(text))));
+/** Compares two strings in constant time. Hashing first makes their lengths equal. */
+function constantTimeEqual(given: string, expected: string): boolean {
+  const [a, b] = [given, expected].map((text) => Buffer.from(sha256(Buffer.from(text))));
   return timingSafeEqual(a!, b!);
 }
 
-/** A page of another site may have its name lead here: then the browser names that one. */
-function isOurs(host = ""): boolean {
+/** Prevents DNS rebinding by accepting only IP addresses and localhost in the Host header. */
+function isAllowedHost(host = ""): boolean {
   const name = host.replace(/:\d+$/, "").replace(/^\[(.*)\]$/, "$1");
   return name === "localhost" || isIP(name) > 0;
 }

@@ -1,6 +1,6 @@
 /**
- * A page that needs nothing else: no server, no network. A policy names its script and its style, so nothing
- * that a run has written can become a program.
+ * Renders self-contained HTML pages that work offline. A Content Security Policy allows only the
+ * page's own script and style, so run data cannot execute as code.
  *
  * @module
  */
@@ -10,20 +10,20 @@ import { type Html, html, markup } from "./html.ts";
 
 export interface PageParts {
   readonly title: string;
-  /** Besides that of all pages. */
+  /** CSS appended to the shared style sheet. */
   readonly style: string;
   readonly script: string;
   readonly main: Html;
-  /** What the script reads: elements without a look of their own. */
+  /** Invisible data elements for the script to read. */
   readonly data: readonly Html[];
-  /** What the policy allows besides: `worker-src blob:`. */
+  /** Additional Content Security Policy directives, such as `worker-src blob:`. */
   readonly allowed?: string;
 }
 
-/** What all pages share. */
+/** Style sheet shared by all pages. */
 export const STYLE: string = readFileSync(new URL("style.css", import.meta.url), "utf8");
 
-export function renderedPage(parts: PageParts): string {
+export function renderDocument(parts: PageParts): string {
   const { title, script, main, data, allowed } = parts;
   const style = STYLE + parts.style;
   const policy = [
@@ -55,17 +55,19 @@ ${data.map(({ text }) => text).join("\n")}
 `;
 }
 
-/** Text for the page's script: whatever has no end of a script in it. */
+/**
+ * Embeds text in a non-executable `<script>` element.
+ *
+ * @throws Error if the text could break out of the element.
+ */
 export function dataElement(attributes: string, text: string): Html {
   if (/<\/script|<!--/i.test(text)) {
-    throw new Error(
-      "cannot put data into a page because they must not contain the end of a script",
-    );
+    throw new Error("cannot embed data in the page: it contains '</script' or '<!--'");
   }
   return markup(`<script type="application/octet-stream" ${attributes}>${text}</script>`);
 }
 
-/** What a policy names a script or a style by. */
+/** Returns the Content Security Policy hash of an inline script or style. */
 export function hash(text: string): string {
   return `sha256-${createHash("sha256").update(text).digest("base64")}`;
 }

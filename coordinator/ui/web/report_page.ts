@@ -1,39 +1,38 @@
 /**
- * A recorded run as a page: the verdict, the command that repeats it, its figures, and the player.
+ * Renders the HTML report of a recorded run: verdict, statistics, reproduction command and player.
  *
  * @module
  */
 import { gzipSync } from "node:zlib";
-import { fileURLToPath } from "node:url";
 import { stringifyJson } from "../../../robots/engine/json.ts";
 import type { RunBlock, RunFacts } from "./client/run.ts";
 import { html, type Html } from "./html.ts";
-import { inlineModules } from "./inline_modules.ts";
-import { dataElement, renderedPage } from "./page.ts";
+import { loadPageScript } from "./page_script.ts";
+import { dataElement, renderDocument } from "./page.ts";
 import { MESSAGES, playerElements, STATUS } from "./player_markup.ts";
 
 export interface Report {
   readonly title: string;
   readonly isGood: boolean;
-  /** In one sentence. */
+  /** One-sentence summary of the result. */
   readonly verdict: string;
-  /** What there is to say of it, such as violations. */
+  /** Additional notes, such as invariant violations. */
   readonly remarks: readonly string[];
   readonly figures: readonly (readonly [name: string, value: string])[];
-  /** Repeats the run. */
+  /** Command line that reproduces the run. */
   readonly command: string;
   readonly facts: RunFacts;
   readonly blocks: Iterable<RunBlock>;
 }
 
-export function reportPage(report: Report): string {
+export async function reportPage(report: Report): Promise<string> {
   const { title, isGood, verdict, remarks, figures, command, facts, blocks } = report;
   const data = [dataElement('id="facts"', pack(facts))];
   for (const block of blocks) data.push(...runElements(block));
-  return renderedPage({
+  return renderDocument({
     title: `${title}: ${verdict}`,
     style: "",
-    script: inlineModules(fileURLToPath(new URL("client/report.ts", import.meta.url))),
+    script: await loadPageScript(new URL("client/report.ts", import.meta.url)),
     data,
     main: html`<main>
       <p class="hint">${title}</p>
@@ -56,18 +55,24 @@ function figuresList(figures: Report["figures"]): Html {
   return html`<dl class="figures">${items}</dl>`;
 }
 
-/** Apart, because robots can be shown before a million messages have been read. */
+/**
+ * Embeds robot and message data separately, so that the page can show the robots before it has
+ * loaded all messages.
+ */
 export function runElements({ robots, messages }: RunBlock): Html[] {
   const parts = [
     ["robots", robots, robots.robots.length],
-    ["messages", messages, messages.fates.length],
+    ["messages", messages, messages.outcomes.length],
   ] as const;
   return parts
     .filter(([, , events]) => events > 0)
     .map(([name, block]) => dataElement(`class="${name}-block"`, pack(block)));
 }
 
-/** Gzip's own time stamp is zero in node, so that the same run gives the same page. */
+/**
+ * Encodes a value as base64 gzipped JSON. The output is deterministic, because Node sets the gzip
+ * timestamp to zero.
+ */
 export function pack(value: unknown): string {
   return gzipSync(stringifyJson(value)).toString("base64");
 }

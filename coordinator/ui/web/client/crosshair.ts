@@ -1,32 +1,34 @@
 /**
- * The moment of the player as a line through every picture over time.
+ * Marks the playback position with a vertical line on each time chart.
  *
  * @module
  */
-import type { Browser, PageElement } from "./dom.ts";
 import type { Playhead } from "./playhead.ts";
 import { LEFT } from "./stage.ts";
 import type { View } from "./view.ts";
 
-/** Lines are elements of their own: the pictures below need not be drawn again. */
-export function followPlayhead(browser: Browser, view: View, playhead: Playhead): void {
-  const lines = [...browser.document.querySelectorAll(".crosshair")];
-  const place = (line: PageElement): void => {
+/**
+ * Keeps the crosshairs at the playhead. They are separate elements, so moving them needs no canvas
+ * redraw.
+ */
+export function followPlayhead(view: View, playhead: Playhead): void {
+  const lines = [...document.querySelectorAll<HTMLElement>(".crosshair")];
+  const position = (line: HTMLElement): void => {
     const { atS } = playhead;
-    const share = (atS - view.fromS) / view.widthS;
+    const fraction = (atS - view.fromS) / view.widthS;
     line.hidden = atS < view.fromS || atS > view.toS;
-    // To ask for a width would have the browser lay out the page once more in each frame.
-    line.style.left = `calc(${LEFT}px + ${share.toFixed(5)} * (100% - ${LEFT}px))`;
+    // Use calc(), because reading the element's width would force a reflow in every frame.
+    line.style.left = `calc(${LEFT}px + ${fraction.toFixed(5)} * (100% - ${LEFT}px))`;
   };
-  const placeAll = (): void => {
-    for (const line of lines) place(line);
+  const positionAll = (): void => {
+    for (const line of lines) position(line);
   };
   playhead.onChange(() => {
     const { atS, isPlaying } = playhead;
-    // What is played stays in sight, page by page.
+    // Scroll by a full view when playback leaves the visible range.
     if (isPlaying && (atS < view.fromS || atS > view.toS)) view.show(atS, atS + view.widthS);
-    placeAll();
+    positionAll();
   });
-  view.onChange(placeAll);
-  placeAll();
+  view.onChange(positionAll);
+  positionAll();
 }

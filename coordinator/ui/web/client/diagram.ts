@@ -1,40 +1,46 @@
 /**
- * The message diagram: a lane for each participant, time to the right, an arrow for each message, lost
- * ones with a cross. Only what is in view is drawn. Where arrows would cover each other, lanes are as
- * dark as they are busy, and losses are still marked one by one.
+ * Draws the message diagram: one horizontal lane per participant, one arrow per message, and a
+ * cross for each dropped message. Only the visible range is drawn. When there are too many arrows,
+ * the lanes become a heat map of traffic, with drops still marked individually.
  *
  * @module
  */
 import { distanceTo, type Line } from "./line.ts";
 import type { Messages } from "./messages.ts";
-import { type Fate, isLost } from "./fates.ts";
+import { type DeliveryOutcome, isLost } from "./delivery_outcome.ts";
 import { carriesWords, type RunFacts } from "./run.ts";
 import { drawTimes, LEFT, type Sheet, TOP, xOf } from "./stage.ts";
 
-/** More arrows than this in a view hide each other, and would take a browser longer than a frame. */
-export const ARROWS_MAX = 1200;
-/** Arrows with their type written beside them. */
+/** Maximum number of visible arrows. More would overlap and take longer than a frame to draw. */
+const ARROWS_MAX = 1200;
+/** Maximum number of arrows labeled with their message type. */
 const LABELS_MAX = 60;
 const NAME_MAX = 40;
-/** How near a click must be to an arrow, in pixels. */
-const NEAR = 8;
+
+const DROP_LABELS: Partial<Record<DeliveryOutcome, string>> = {
+  cut: "partition",
+  gone: "unknown node",
+  refused: "rejected",
+};
+/** Maximum distance between a click and an arrow, in pixels. */
+const HIT_RADIUS = 8;
 const LANE_MIN = 14;
 const LANE_MAX = 28;
-/** Of all lanes together; lanes get no narrower than their names, so many of them are higher. */
+/** Target height of all lanes, in pixels. Exceeded if the lane labels need more space. */
 const HEIGHT = 560;
-/** Among more lanes nobody looks for a name: then they are as narrow as it takes. */
+/** Above this number of lanes, lanes shrink to fit and only some are labeled. */
 const NAMED_MAX = 100;
 
-/** One for each participant, or one for all clients. */
+/** Assignment of participants to lanes. Clients may share a lane. */
 export interface Lanes {
   readonly names: readonly string[];
-  /** By number of a name; -1: not shown. */
+  /** Lane for each name index, or -1 if the participant is hidden. */
   readonly of: readonly number[];
 }
 
-export type ClientLanes = "one lane" | "a lane each" | "hidden";
+export type ClientLanes = "shared" | "separate" | "hidden";
 
-/** Nodes first, then services, then clients, each by their numbers. */
+/** Assigns lanes to nodes, then services, then clients, each in natural sort order. */
 export function lanesOf(names: readonly string[], facts: RunFacts, clients: ClientLanes): Lanes {
   const rank = (name: string): number =>
     facts.nodes.includes(name) ? 0 : facts.services.includes(name) ? 1 : 2;
@@ -43,16 +49,16 @@ export function lanesOf(names: readonly string[], facts: RunFacts, clients: Clie
   all.sort((a, b) => rank(a) - rank(b) || byName.compare(a, b));
   const others = all.filter((name) => rank(name) < 2);
   const hasClients = others.length < all.length;
-  if (clients === "one lane" && hasClients) others.push("clients");
-  const shown = clients === "a lane each" ? all : others;
-  const places = new Map(shown.map((name, i) => [name, i]));
-  const rest = clients === "one lane" ? shown.length - 1 : -1;
-  return { names: shown, of: names.map((name) => places.get(name) ?? rest) };
+  if (clients === "shared" && hasClients) others.push("clients");
+  const visible = clients === "separate" ? all : others;
+  const laneByName = new Map(visible.map((name, i) => [name, i]));
+  const rest = clients === "shared" ? visible.length - 1 : -1;
+  return { names: visible, of: names.map((name) => laneByName.get(name) ?? rest) };
 }
 
-export function laneHeight({ names }: Pick<Lanes, "names">): number {
-  const least = names.length > NAMED_MAX ? 0 : LANE_MIN;
-  return Math.max(least, Math.min(LANE_MAX, HEIGHT / Math.max(1, names.length)));
+function laneHeight({ names }: Pick<Lanes, "names">): number {
+  const minHeight = names.length > NAMED_MAX ? 0 : LANE_MIN;
+  return Math.max(minHeight, Math.min(LANE_MAX, HEIGHT / Math.max(1, names.length)));
 }
 
 export function diagramHeight(lanes: Lanes): number {
@@ -63,23 +69,23 @@ export interface Diagram {
   readonly messages: Messages;
   readonly facts: RunFacts;
   readonly lanes: Lanes;
-  /** By message: 1 when it was searched for; none when nothing was. */
+  /** One flag per message, 1 if it matches the search. `undefined` if no search is active. */
   readonly found: Uint8Array | undefined;
-  /** A number of `messages.ways`, as all ways here. */
+  /** Index of the selected entry in `messages.deliveries`. */
   readonly selected: number | undefined;
 }
 
-/** All that cross the part from `fromS` to `toS` between lanes that are shown. */
-export function waysWithin(
+/** Returns the deliveries between visible lanes that overlap the time range. */
+export function deliveriesWithin(
   { messages, lanes }: Pick<Diagram, "messages" | "lanes">,
   fromS: number,
   toS: number,
 ): number[] {
-  const { ways, src, dest } = messages;
-  const found = ways.within(fromS, toS);
+  const { deliveries, src, dest } = messages;
+  const found = deliveries.within(fromS, toS);
   if (lanes.of.every((lane) => lane >= 0)) return found;
-  return found.filter((way) => {
-    const message = ways.messages[way]!;
+  return found.filter((delivery) => {
+    const message = deliveries.messages[delivery]!;
     return lanes.of[src[message]!]! >= 0 && lanes.of[dest[message]!]! >= 0;
   });
 }
@@ -91,34 +97,39 @@ export function drawDiagram(diagram: Diagram, sheet: Sheet): void {
     sheet,
     facts.faults.filter(({ kind }) => kind === "cut"),
   );
-  drawDown(diagram, sheet);
+  drawOutages(diagram, sheet);
   drawLanes(lanes, sheet);
-  const ways = waysWithin(diagram, view.fromS, view.toS);
-  if (ways.length > ARROWS_MAX) drawBusy(diagram, ways, sheet);
-  else drawArrows(diagram, ways, sheet);
+  const deliveries = deliveriesWithin(diagram, view.fromS, view.toS);
+  if (deliveries.length > ARROWS_MAX) drawHeatMap(diagram, deliveries, sheet);
+  else drawArrows(diagram, deliveries, sheet);
   if (selected !== undefined) {
-    drawWays(diagram, [selected], sheet, { color: "ink", width: 2.5, alpha: 1 });
+    drawDeliveries(diagram, [selected], sheet, { color: "ink", width: 2.5, alpha: 1 });
   }
-  const named = ways.filter((way) => isFound(diagram, way));
+  const named = deliveries.filter((delivery) => isFound(diagram, delivery));
   if (named.length <= LABELS_MAX) drawNames(diagram, named, sheet);
   drawLaneNames(lanes, sheet);
 }
 
-/** The arrow under a point, if one is near enough. */
-export function wayAt(diagram: Diagram, x: number, y: number, sheet: Sheet): number | undefined {
+/** Returns the delivery whose arrow is closest to a point, if within the hit radius. */
+export function deliveryAt(
+  diagram: Diagram,
+  x: number,
+  y: number,
+  sheet: Sheet,
+): number | undefined {
   let nearest: number | undefined;
-  let least = NEAR;
-  for (const way of waysWithin(diagram, sheet.view.fromS, sheet.view.toS)) {
-    const distance = distanceTo(lineOf(diagram, way, sheet), x, y);
-    if (distance >= least) continue;
-    least = distance;
-    nearest = way;
+  let minDistance = HIT_RADIUS;
+  for (const delivery of deliveriesWithin(diagram, sheet.view.fromS, sheet.view.toS)) {
+    const distance = distanceTo(lineOf(diagram, delivery, sheet), x, y);
+    if (distance >= minDistance) continue;
+    minDistance = distance;
+    nearest = delivery;
   }
   return nearest;
 }
 
-function lineOf({ messages, lanes }: Diagram, way: number, sheet: Sheet): Line {
-  const { message, fromS, toS } = messages.ways.at(way);
+function lineOf({ messages, lanes }: Diagram, delivery: number, sheet: Sheet): Line {
+  const { message, fromS, toS } = messages.deliveries.at(delivery);
   const height = laneHeight(lanes);
   const yOf = (name: number): number => TOP + (lanes.of[name]! + 0.5) * height;
   const y1 = yOf(messages.src[message]!);
@@ -139,12 +150,12 @@ function drawLanes(lanes: Lanes, { context, width, color }: Sheet): void {
   context.stroke();
 }
 
-/** 1: there is room for every name. */
+/** Returns the label interval: 1 labels every lane, 2 every other lane, and so on. */
 function lanesPerName(height: number): number {
   return Math.ceil(LANE_MIN / height);
 }
 
-/** Over whatever comes in from the left. */
+/** Draws the lane labels on an opaque background that covers arrows entering from the left. */
 function drawLaneNames({ names }: Pick<Lanes, "names">, sheet: Sheet): void {
   const { context, color } = sheet;
   context.fillStyle = color("paper");
@@ -157,8 +168,8 @@ function drawLaneNames({ names }: Pick<Lanes, "names">, sheet: Sheet): void {
   }
 }
 
-/** Lanes of nodes that were down or stood still. */
-function drawDown({ facts, lanes }: Diagram, sheet: Sheet): void {
+/** Shades the intervals in which nodes were down or paused. */
+function drawOutages({ facts, lanes }: Diagram, sheet: Sheet): void {
   const { context, width, view, color } = sheet;
   const height = laneHeight(lanes);
   for (const { kind, fromS, toS, nodes } of facts.faults) {
@@ -173,68 +184,71 @@ function drawDown({ facts, lanes }: Diagram, sheet: Sheet): void {
   }
 }
 
-function drawArrows(diagram: Diagram, ways: readonly number[], sheet: Sheet): void {
-  const faint = ways.filter((way) => !isFound(diagram, way));
-  const bright = ways.filter((way) => isFound(diagram, way));
-  const fateOf = (way: number): Fate => diagram.messages.ways.at(way).fate;
-  const lost = bright.filter((way) => isLost(fateOf(way)));
-  const arrived = bright.filter((way) => fateOf(way) === "received");
-  const open = bright.filter((way) => fateOf(way) === "under way");
-  drawWays(diagram, faint, sheet, { color: "soft", width: 1, alpha: 0.2 });
-  drawWays(diagram, open, sheet, { color: "soft", width: 1, alpha: 0.6 });
+function drawArrows(diagram: Diagram, deliveries: readonly number[], sheet: Sheet): void {
+  const faint = deliveries.filter((delivery) => !isFound(diagram, delivery));
+  const bright = deliveries.filter((delivery) => isFound(diagram, delivery));
+  const outcomeOf = (delivery: number): DeliveryOutcome =>
+    diagram.messages.deliveries.at(delivery).outcome;
+  const lost = bright.filter((delivery) => isLost(outcomeOf(delivery)));
+  const arrived = bright.filter((delivery) => outcomeOf(delivery) === "received");
+  const inFlight = bright.filter((delivery) => outcomeOf(delivery) === "in flight");
+  drawDeliveries(diagram, faint, sheet, { color: "soft", width: 1, alpha: 0.2 });
+  drawDeliveries(diagram, inFlight, sheet, { color: "soft", width: 1, alpha: 0.6 });
   const { messages } = diagram;
-  const [carrying, others] = [true, false].map((isWanted) =>
-    arrived.filter((way) => carriesWords(diagram, messages.ways.messages[way]!) === isWanted),
+  const [carrying, others] = [true, false].map((hasPayload) =>
+    arrived.filter(
+      (delivery) => carriesWords(diagram, messages.deliveries.messages[delivery]!) === hasPayload,
+    ),
   ) as [number[], number[]];
-  drawWays(diagram, others, sheet, { color: "soft", width: 1, alpha: 0.5 });
-  drawWays(diagram, carrying, sheet, { color: "know", width: 1, alpha: 0.85 });
-  drawWays(diagram, lost, sheet, { color: "bad", width: 1.5, alpha: 1 });
+  drawDeliveries(diagram, others, sheet, { color: "soft", width: 1, alpha: 0.5 });
+  drawDeliveries(diagram, carrying, sheet, { color: "know", width: 1, alpha: 0.85 });
+  drawDeliveries(diagram, lost, sheet, { color: "bad", width: 1.5, alpha: 1 });
 }
 
-function drawWays(
+function drawDeliveries(
   diagram: Diagram,
-  ways: readonly number[],
+  deliveries: readonly number[],
   sheet: Sheet,
-  look: { readonly color: string; readonly width: number; readonly alpha: number },
+  style: { readonly color: string; readonly width: number; readonly alpha: number },
 ): void {
   const { context } = sheet;
-  context.strokeStyle = sheet.color(look.color);
-  context.lineWidth = look.width;
-  context.globalAlpha = look.alpha;
+  context.strokeStyle = sheet.color(style.color);
+  context.lineWidth = style.width;
+  context.globalAlpha = style.alpha;
   context.beginPath();
-  for (const way of ways) {
-    const { x1, y1, x2, y2 } = lineOf(diagram, way, sheet);
+  for (const delivery of deliveries) {
+    const { x1, y1, x2, y2 } = lineOf(diagram, delivery, sheet);
     context.moveTo(x1, y1);
     context.lineTo(x2, y2);
-    const { fate } = diagram.messages.ways.at(way);
-    if (isLost(fate)) drawCross(context, x2, y2);
-    else if (fate === "received") drawHead(context, x2, y2, Math.atan2(y2 - y1, x2 - x1));
+    const { outcome } = diagram.messages.deliveries.at(delivery);
+    if (isLost(outcome)) drawCross(context, x2, y2);
+    else if (outcome === "received") drawHead(context, x2, y2, Math.atan2(y2 - y1, x2 - x1));
   }
   context.stroke();
   context.globalAlpha = 1;
 }
 
-function isFound({ found, messages }: Diagram, way: number): boolean {
-  return found === undefined || found[messages.ways.messages[way]!] === 1;
+function isFound({ found, messages }: Diagram, delivery: number): boolean {
+  return found === undefined || found[messages.deliveries.messages[delivery]!] === 1;
 }
 
-/** The type, and why it was lost. */
-function drawNames(diagram: Diagram, ways: readonly number[], sheet: Sheet): void {
+/** Labels arrows with the message type and, for dropped messages, the reason. */
+function drawNames(diagram: Diagram, deliveries: readonly number[], sheet: Sheet): void {
   const { context } = sheet;
   const taken: (readonly [x: number, y: number])[] = [];
-  for (const way of ways) {
-    const { x1, y1, x2, y2 } = lineOf(diagram, way, sheet);
-    const { message, fate } = diagram.messages.ways.at(way);
+  for (const delivery of deliveries) {
+    const { x1, y1, x2, y2 } = lineOf(diagram, delivery, sheet);
+    const { message, outcome } = diagram.messages.deliveries.at(delivery);
     const type = diagram.messages.typeOf(message).slice(0, NAME_MAX);
-    const lost = isLost(fate);
+    const lost = isLost(outcome);
     context.fillStyle = sheet.color(lost ? "bad" : "ink");
-    // In the middle of what can be seen of it.
+    // Center the label on the visible part of the arrow.
     const x = (Math.max(LEFT, x1) + Math.min(sheet.width, x2)) / 2;
     const y = x2 > x1 ? y1 + ((x - x1) / (x2 - x1)) * (y2 - y1) : (y1 + y2) / 2;
-    // One that can be read is better than two that cannot.
-    if (taken.some((place) => Math.abs(place[0] - x) < 70 && Math.abs(place[1] - y) < 12)) continue;
+    // Skip labels that would overlap.
+    if (taken.some((label) => Math.abs(label[0] - x) < 70 && Math.abs(label[1] - y) < 12)) continue;
     taken.push([x, y]);
-    context.fillText(lost ? `${type}: ${fate}` : type, x + 4, y - 5);
+    context.fillText(lost ? `${type}: ${DROP_LABELS[outcome] ?? outcome}` : type, x + 4, y - 5);
   }
 }
 
@@ -252,11 +266,11 @@ function drawCross(context: Sheet["context"], x: number, y: number): void {
   context.lineTo(x + 4, y - 4);
 }
 
-/** How many messages each lane sent and got, pixel by pixel; losses, and what was found, as ticks. */
-function drawBusy(diagram: Diagram, ways: readonly number[], sheet: Sheet): void {
+/** Draws a heat map of each lane's traffic, with tick marks for drops and search matches. */
+function drawHeatMap(diagram: Diagram, deliveries: readonly number[], sheet: Sheet): void {
   const { context, width, color } = sheet;
   const { messages, lanes, found } = diagram;
-  const { ways: all } = messages;
+  const { deliveries: all } = messages;
   const height = laneHeight(lanes);
   const columns = Math.max(1, Math.ceil(width - LEFT));
   const counts = new Uint32Array(columns * lanes.names.length);
@@ -264,22 +278,22 @@ function drawBusy(diagram: Diagram, ways: readonly number[], sheet: Sheet): void
     ["ink", new Set()],
     ["bad", new Set()],
   ]);
-  let most = 1;
+  let maxCount = 1;
   const cellOf = (name: number, atS: number): number => {
     const column = Math.floor(xOf(atS, sheet) - LEFT);
     return column < 0 || column >= columns ? -1 : lanes.of[name]! * columns + column;
   };
   const add = (cell: number, message: number): void => {
     if (cell < 0) return;
-    most = Math.max(most, ++counts[cell]!);
+    maxCount = Math.max(maxCount, ++counts[cell]!);
     if (found?.[message] === 1) ticks.get("ink")!.add(cell);
   };
-  for (const way of ways) {
-    const message = all.messages[way]!;
-    const to = cellOf(messages.dest[message]!, all.toS[way]!);
-    add(cellOf(messages.src[message]!, all.fromS[way]!), message);
+  for (const delivery of deliveries) {
+    const message = all.messages[delivery]!;
+    const to = cellOf(messages.dest[message]!, all.toS[delivery]!);
+    add(cellOf(messages.src[message]!, all.fromS[delivery]!), message);
     add(to, message);
-    if (all.isLost(way) && to >= 0) ticks.get("bad")!.add(to);
+    if (all.isLost(delivery) && to >= 0) ticks.get("bad")!.add(to);
   }
   const paint = (cell: number, share: number): void => {
     const lane = Math.floor(cell / columns);
@@ -289,7 +303,7 @@ function drawBusy(diagram: Diagram, ways: readonly number[], sheet: Sheet): void
   context.fillStyle = color("know");
   for (const [cell, count] of counts.entries()) {
     if (count === 0) continue;
-    context.globalAlpha = 0.25 + 0.75 * (Math.log1p(count) / Math.log1p(most));
+    context.globalAlpha = 0.25 + 0.75 * (Math.log1p(count) / Math.log1p(maxCount));
     paint(cell, 0.7);
   }
   context.globalAlpha = 1;

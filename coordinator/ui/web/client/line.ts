@@ -1,5 +1,5 @@
 /**
- * A straight line on a picture, in pixels.
+ * Line segment geometry, in canvas pixels.
  *
  * @module
  */
@@ -11,7 +11,7 @@ export interface Line {
   readonly y2: number;
 }
 
-/** From a point to the nearest one of the line. */
+/** Returns the distance from a point to a line segment. */
 export function distanceTo({ x1, y1, x2, y2 }: Line, x: number, y: number): number {
   const length = Math.max(1e-9, (x2 - x1) ** 2 + (y2 - y1) ** 2);
   const share = Math.max(0, Math.min(1, ((x - x1) * (x2 - x1) + (y - y1) * (y2 - y1)) / length));

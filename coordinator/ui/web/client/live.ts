@@ -1,37 +1,36 @@
 /**
- * The program of a page about a run that goes on: what the server sends is played as it comes.
+ * Entry point of the live page. Plays a run as the server streams it.
  *
  * @module
  */
-import { counted, grouped } from "../../../../robots/engine/format.ts";
+import { pluralize, formatThousands } from "../../../../robots/engine/format.ts";
 import { find } from "./dom.ts";
 import { type MessageView, showMessages } from "./message_view.ts";
-import { listenToOrders, type Network, showNetwork } from "./orders.ts";
+import { bindFaultControls, type Network, showNetwork } from "./fault_controls.ts";
 import { Player } from "./player.ts";
 import { Run, type RunBlock, type RunFacts } from "./run.ts";
-import { type LiveBrowser, serverEvents, tellStatus } from "./server_events.ts";
+import { subscribeToEvents, showStatus } from "./server_events.ts";
 
 interface TimedBlock {
   readonly untilS: number;
   readonly block: RunBlock;
-  /** Since the beginning. */
+  /** Totals since the start of the run. */
   readonly figures: { readonly sent: number; readonly lost: number; readonly restarts: number };
 }
 
-/** Blocks come ten times a second: with so much in hand the picture never waits for one. */
-const IN_HAND_S = 0.3;
+/** Playback buffer. Blocks arrive every 100 ms, so this is enough to avoid stalls. */
+const BUFFER_S = 0.3;
 
-/** Who is no further behind follows what goes on. */
-const FOLLOWS_S = 1;
+/** Playback within this distance of the latest event counts as following the live run. */
+const FOLLOW_THRESHOLD_S = 1;
 
-/** The diagram and the list grow so often. */
-const LIST_S = 1;
+/** Refresh interval of the message diagram and list. */
+const LIST_REFRESH_S = 1;
 
-export function start(browser: LiveBrowser): void {
-  const tell = (text: string, isBad: boolean): void => tellStatus(browser, text, isBad);
-  const player = new Player(browser);
+function start(): void {
+  const player = new Player();
   const { playhead } = player;
-  playhead.isOpen = true;
+  playhead.isLive = true;
   let blocks: TimedBlock[] = [];
   let run: Run | undefined;
   let messages: MessageView | undefined;
@@ -39,91 +38,93 @@ export function start(browser: LiveBrowser): void {
   const listMessages = (): void => {
     if (run === undefined) return;
     listedS = run.endS;
-    if (messages === undefined) messages = showMessages(browser, playhead, run);
+    if (messages === undefined) messages = showMessages(playhead, run);
     else messages.show(run);
   };
-  const take = ({ untilS, block }: TimedBlock): void => {
+  const applyBlock = ({ untilS, block }: TimedBlock): void => {
     run?.add(block);
     if (run !== undefined) run.endS = untilS;
   };
-  const orders = browser.document.querySelector("#orders");
-  if (orders !== null) {
-    listenToOrders(browser, player, () => run, `orders${browser.location.search}`);
+  const controls = document.querySelector<HTMLElement>("#fault-controls");
+  if (controls !== null) {
+    bindFaultControls(player, () => run, `commands${location.search}`);
   }
-  const show = (data: string): void => {
+  const onFacts = (data: string): void => {
     const { title, facts, isFresh, network } = JSON.parse(data) as {
       title: string;
       facts: RunFacts;
       isFresh: boolean;
       network: Network;
     };
-    if (orders !== null) showNetwork(browser, network);
-    find(browser, "#title").textContent = title;
+    if (controls !== null) showNetwork(network);
+    find("#title").textContent = title;
     if (isFresh) blocks = [];
     run = new Run(facts);
-    for (const block of blocks) take(block);
+    for (const block of blocks) applyBlock(block);
     const { knownFromS = 0 } = facts;
     playhead.startS = knownFromS;
-    const remark = knownFromS > 0 ? `what was before ${knownFromS.toFixed(0)} s is forgotten` : "";
+    const remark = knownFromS > 0 ? `history before ${knownFromS.toFixed(0)} s was discarded` : "";
     player.show([{ name: "", run, remark }]);
     listMessages();
   };
-  const grow = (data: string): void => {
+  const onBlock = (data: string): void => {
     const block = JSON.parse(data) as TimedBlock;
     blocks.push(block);
-    take(block);
+    applyBlock(block);
     const { sent, lost, restarts } = block.figures;
-    // Nothing is said of what has not begun.
+    // Hide the totals until the first message is sent.
     if (sent > 0)
-      find(browser, "#figures").textContent =
-        `${counted(sent, "message")} sent, ${grouped(lost)} lost, ${counted(restarts, "restart")}`;
+      find("#figures").textContent =
+        `${pluralize(sent, "message")} sent, ${formatThousands(lost)} lost, ${pluralize(restarts, "restart")}`;
     player.refresh();
-    if (block.untilS > listedS + LIST_S) listMessages();
+    if (block.untilS > listedS + LIST_REFRESH_S) listMessages();
   };
   let isSilent = false;
-  const tellSilence = (): void => {
-    if (!isSilent) tell("Live", false);
-    else if (run?.robots.upAt(run.endS) === 0) tell("Waiting for somebody to begin…", false);
-    else tell("Nobody reports: what is here may be old.", true);
+  const updateStatus = (): void => {
+    if (!isSilent) showStatus("Live", false);
+    else if (run?.robots.upAt(run.endS) === 0) showStatus("Waiting for the first robot…", false);
+    else showStatus("No recent reports. This view may be stale.", true);
   };
   let isFollowing = true;
-  /** Whether to go to the present as soon as there is enough in hand. */
-  let isDue = false;
+  /** Whether to jump to the live position once the buffer is filled. */
+  let isSeekPending = false;
   const follow = (): void => {
-    if (!isDue || playhead.endS - playhead.startS < IN_HAND_S) return;
-    isDue = false;
-    playhead.seek(playhead.endS - IN_HAND_S);
+    if (!isSeekPending || playhead.endS - playhead.startS < BUFFER_S) return;
+    isSeekPending = false;
+    playhead.seek(playhead.endS - BUFFER_S);
     player.play();
   };
-  const hangUp = serverEvents(browser, {
+  const disconnect = subscribeToEvents({
     open: () => {
-      // Who has gone back stays at the moment that is looked at, also when the connection was lost.
-      const isAtEnd = playhead.endS - playhead.atS < FOLLOWS_S;
+      // If the user has rewound, keep that position across reconnects.
+      const isAtEnd = playhead.endS - playhead.atS < FOLLOW_THRESHOLD_S;
       isFollowing = run === undefined || (playhead.isPlaying && isAtEnd);
-      if (orders !== null) find(browser, "#refusal").textContent = "";
-      tellSilence();
+      if (controls !== null) find("#command-error").textContent = "";
+      updateStatus();
     },
-    facts: show,
+    facts: onFacts,
     block: (data) => {
-      grow(data);
+      onBlock(data);
       follow();
     },
     present: () => {
-      isDue = isFollowing;
+      isSeekPending = isFollowing;
       follow();
     },
     silence: (data) => {
       isSilent = data === "true";
-      tellSilence();
+      updateStatus();
     },
     over: (data) => {
-      hangUp();
-      playhead.isOpen = false;
-      if (orders !== null) orders.hidden = true;
+      disconnect();
+      playhead.isLive = false;
+      if (controls !== null) controls.hidden = true;
       run?.messages.end(run.endS);
-      tell(JSON.parse(data) as string, false);
+      showStatus(JSON.parse(data) as string, false);
       player.refresh();
       listMessages();
     },
   });
 }
+
+start();

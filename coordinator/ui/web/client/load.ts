@@ -1,16 +1,19 @@
 /**
- * Reads the data in the page.
+ * Loads the run data embedded in the page.
  *
  * @module
  */
-import { type Browser, find, type PageElement } from "./dom.ts";
+import { find } from "./dom.ts";
 import type { MessageBlock } from "./messages.ts";
 import type { RobotBlock } from "./robots.ts";
 import { Run, type RunFacts } from "./run.ts";
 
-/** The JSON in an element that holds gzip in base64. The element gives its text back. */
-export async function unpack(block: PageElement): Promise<unknown> {
-  const packed = atob(block.textContent ?? "");
+/**
+ * Decodes an element that contains base64-encoded, gzipped JSON, and removes the element to free
+ * memory.
+ */
+export async function unpack(block: Element): Promise<unknown> {
+  const packed = atob(block.textContent);
   block.remove();
   const bytes = new Uint8Array(packed.length);
   for (let i = 0; i < packed.length; i++) bytes[i] = packed.charCodeAt(i);
@@ -18,23 +21,27 @@ export async function unpack(block: PageElement): Promise<unknown> {
   return new Response(plain).json();
 }
 
-/** The run that was recorded in the page, without its messages. */
-export async function recordedRun(browser: Browser): Promise<Run> {
-  const run = new Run((await unpack(find(browser, "#facts"))) as RunFacts);
-  for (const block of unpackAll(browser, ".robots-block"))
-    run.robots.add((await block) as RobotBlock);
+/** Loads the embedded run without its messages. */
+export async function loadRun(): Promise<Run> {
+  const run = new Run((await unpack(find("#facts"))) as RunFacts);
+  for (const block of unpackAll(".robots-block")) run.robots.add((await block) as RobotBlock);
   return run;
 }
 
-/** A million messages take a while. */
-export async function readMessages(browser: Browser, run: Run): Promise<void> {
-  for (const block of unpackAll(browser, ".messages-block")) {
+/**
+ * Loads the embedded messages into `run`. This is a separate step because it is slow for large
+ * runs.
+ */
+export async function readMessages(run: Run): Promise<void> {
+  for (const block of unpackAll(".messages-block")) {
     run.addMessages((await block) as MessageBlock);
   }
   run.messages.end(run.facts.endS);
 }
 
-/** All at once, because a browser unpacks beside the script. */
-function unpackAll(browser: Browser, selector: string): Promise<unknown>[] {
-  return [...browser.document.querySelectorAll(selector)].map(unpack);
+/**
+ * Decodes all matching elements concurrently, so that decompression overlaps with script execution.
+ */
+function unpackAll(selector: string): Promise<unknown>[] {
+  return [...document.querySelectorAll(selector)].map(unpack);
 }

@@ -1,5 +1,5 @@
 /**
- * The message diagram of a page, with its search, its list and the text of a message.
+ * Connects the message diagram to its search box, message list and detail pane.
  *
  * @module
  */
@@ -10,33 +10,32 @@ import {
   diagramHeight,
   drawDiagram,
   lanesOf,
-  wayAt,
-  waysWithin,
+  deliveryAt,
+  deliveriesWithin,
 } from "./diagram.ts";
-import { counted, grouped } from "../../../../robots/engine/format.ts";
-import { type Browser, find } from "./dom.ts";
-import { describeWay, listWays, search, stepThrough } from "./finder.ts";
+import { pluralize, formatThousands } from "../../../../robots/engine/format.ts";
+import { find } from "./dom.ts";
+import { describeDelivery, listDeliveries, search, stepThrough } from "./message_search.ts";
 import type { Playhead } from "./playhead.ts";
 import type { Run } from "./run.ts";
-import { stage } from "./stage.ts";
-import { moment, View } from "./view.ts";
+import { createStage } from "./stage.ts";
+import { formatSeconds, View } from "./view.ts";
 
 export interface MessageView {
-  /** Another run, or the same that has grown. */
+  /** Switches to another run, or refreshes the current run after new events. */
   readonly show: (run: Run) => void;
   readonly search: (query: string) => void;
 }
 
-/** Shows the messages of a run, and lets people look around. */
+/** Creates the interactive message view of a run. */
 export function showMessages(
-  browser: Browser,
   playhead: Playhead,
   first: Run,
   view: View = new View(first.endS),
 ): MessageView {
-  const clients = find(browser, "#clients");
-  const query = find(browser, "#query");
-  const lostOnly = find(browser, "#show");
+  const clients = find("#clients", HTMLSelectElement);
+  const query = find("#query", HTMLInputElement);
+  const lostOnly = find("#show", HTMLSelectElement);
   const diagramOf = ({ messages, facts }: Run, selected?: number): Diagram => {
     clients.hidden = messages.names.every(
       (name) => facts.nodes.includes(name) || facts.services.includes(name),
@@ -49,77 +48,79 @@ export function showMessages(
   const change = (): void => {
     diagram = diagramOf(run, diagram.selected);
     redraw();
-    retell();
+    updateList();
   };
-  const select = (way: Diagram["selected"]): void => {
-    if (way === undefined) return;
+  const select = (delivery: Diagram["selected"]): void => {
+    if (delivery === undefined) return;
     const { messages } = diagram;
-    const { ways } = messages;
-    find(browser, "#message").textContent = describeWay(messages, way);
-    const [fromS, toS] = [ways.fromS[way]!, ways.toS[way]!];
+    const { deliveries } = messages;
+    find("#message").textContent = describeDelivery(messages, delivery);
+    const [fromS, toS] = [deliveries.fromS[delivery]!, deliveries.toS[delivery]!];
     if (toS < view.fromS || fromS > view.toS) view.center(fromS);
-    diagram = { ...diagram, selected: way };
+    diagram = { ...diagram, selected: delivery };
     redraw();
-    retell();
+    updateList();
     playhead.seek(fromS);
   };
-  const wantedOf = (some: number[]): number[] => {
+  const applyFilters = (indexes: number[]): number[] => {
     const { found, messages } = diagram;
-    const { ways } = messages;
+    const { deliveries } = messages;
     const isLostOnly = lostOnly.value === "lost";
-    if (found === undefined && !isLostOnly) return some;
-    return some.filter(
-      (way) => found?.[ways.messages[way]!] !== 0 && (!isLostOnly || ways.isLost(way)),
+    if (found === undefined && !isLostOnly) return indexes;
+    return indexes.filter(
+      (delivery) =>
+        found?.[deliveries.messages[delivery]!] !== 0 &&
+        (!isLostOnly || deliveries.isLost(delivery)),
     );
   };
   const step = (by: 1 | -1): void => {
-    const wanted = wantedOf(waysWithin(diagram, 0, Infinity));
-    select(stepThrough(diagram.messages.ways, wanted, diagram.selected, view.fromS, by));
+    const candidates = applyFilters(deliveriesWithin(diagram, 0, Infinity));
+    select(stepThrough(diagram.messages.deliveries, candidates, diagram.selected, view.fromS, by));
   };
-  const retell = (): void => {
+  const updateList = (): void => {
     const { messages } = diagram;
-    const inView = waysWithin(diagram, view.fromS, view.toS);
-    const lost = inView.filter((way) => messages.ways.isLost(way)).length;
-    // Copies are none of their own.
-    const count = new Set(inView.map((way) => messages.ways.messages[way]!)).size;
+    const inView = deliveriesWithin(diagram, view.fromS, view.toS);
+    const lost = inView.filter((delivery) => messages.deliveries.isLost(delivery)).length;
+    // Count a duplicated message only once.
+    const count = new Set(inView.map((delivery) => messages.deliveries.messages[delivery]!)).size;
     const found = diagram.found?.reduce((sum, each) => sum + each, 0);
-    find(browser, "#window").textContent = [
-      `${moment(view.fromS, view.widthS)} s to ${moment(view.toS, view.widthS)} s of ${run.endS.toFixed(3)} s`,
-      `${counted(count, "message")}, ${grouped(lost)} lost`,
-      ...(found === undefined ? [] : [`${found} in the whole run match`]),
+    find("#window").textContent = [
+      `${formatSeconds(view.fromS, view.widthS)} s to ${formatSeconds(view.toS, view.widthS)} s of ${run.endS.toFixed(3)} s`,
+      `${pluralize(count, "message")}, ${formatThousands(lost)} lost`,
+      ...(found === undefined ? [] : [`${found} matching in the entire run`]),
     ].join("; ");
-    listWays(browser, messages, wantedOf(inView), select);
+    listDeliveries(messages, applyFilters(inView), select);
   };
-  const redraw = stage(browser, find(browser, "#diagram"), view, {
+  const redraw = createStage(find("#diagram", HTMLCanvasElement), view, {
     height: () => diagramHeight(diagram.lanes),
     draw: (sheet) => drawDiagram(diagram, sheet),
-    click: (x, y, sheet) => select(wayAt(diagram, x, y, sheet)),
+    click: (x, y, sheet) => select(deliveryAt(diagram, x, y, sheet)),
     step,
   });
-  // A list anew at each step of a wheel would take longer than the picture.
-  let isTold = true;
+  // Rebuild the list at most once per frame, because it is slower than redrawing the canvas.
+  let isListCurrent = true;
   view.onChange(() => {
-    if (isTold) browser.requestAnimationFrame(() => ((isTold = true), retell()));
-    isTold = false;
+    if (isListCurrent) requestAnimationFrame(() => ((isListCurrent = true), updateList()));
+    isListCurrent = false;
   });
   for (const menu of [clients, lostOnly]) menu.addEventListener("change", change);
   query.addEventListener("input", change);
   query.addEventListener("keydown", (event) => {
     if (event.key === "Enter") step(event.shiftKey ? -1 : 1);
   });
-  find(browser, "#next").addEventListener("click", () => step(1));
-  find(browser, "#previous").addEventListener("click", () => step(-1));
-  find(browser, "#zoom-in").addEventListener("click", () => view.zoom(0.5));
-  find(browser, "#zoom-out").addEventListener("click", () => view.zoom(2));
-  find(browser, "#whole").addEventListener("click", () => view.show(0, view.endS));
-  followPlayhead(browser, view, playhead);
-  retell();
+  find("#next").addEventListener("click", () => step(1));
+  find("#previous").addEventListener("click", () => step(-1));
+  find("#zoom-in").addEventListener("click", () => view.zoom(0.5));
+  find("#zoom-out").addEventListener("click", () => view.zoom(2));
+  find("#zoom-reset").addEventListener("click", () => view.show(0, view.endS));
+  followPlayhead(view, playhead);
+  updateList();
   return {
     show: (next) => {
-      const isOther = next !== run;
+      const isNewRun = next !== run;
       run = next;
-      diagram = diagramOf(run, isOther ? undefined : diagram.selected);
-      // This also draws it.
+      diagram = diagramOf(run, isNewRun ? undefined : diagram.selected);
+      // Setting `endS` also triggers a redraw.
       view.endS = run.endS;
     },
     search: (text) => {

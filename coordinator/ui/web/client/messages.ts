@@ -1,44 +1,50 @@
 /**
- * All messages of a run as the browser keeps them: each with its ways. Read from blocks that `BlockWriter`
- * wrote; nothing here touches the page.
+ * Stores a run's messages and their deliveries, decoded from `BlockWriter` blocks. Does not use the
+ * DOM.
  *
  * @module
  */
-import { FATES } from "./fates.ts";
-import { Ways } from "./ways.ts";
+import { DELIVERY_OUTCOMES } from "./delivery_outcome.ts";
+import { DeliveryTable } from "./delivery_table.ts";
 
-const SENT = FATES.indexOf("sent");
-const DUPLICATED = FATES.indexOf("duplicated");
-const UNDER_WAY = FATES.indexOf("under way");
+const SENT = DELIVERY_OUTCOMES.indexOf("sent");
+const DUPLICATED = DELIVERY_OUTCOMES.indexOf("duplicated");
+const IN_FLIGHT = DELIVERY_OUTCOMES.indexOf("in flight");
 
-/** Columns: messages that are new in this block, and events. Names are numbered as they come. */
+/**
+ * Columnar block of new messages and message events. Names are indexed in order of first
+ * appearance.
+ */
 export interface MessageBlock {
   readonly names: readonly string[];
   readonly src: readonly number[];
   readonly dest: readonly number[];
-  /** Different bodies of this block. */
+  /** Distinct message bodies in this block. */
   readonly texts: readonly string[];
-  /** Positions in {@linkcode texts}. */
+  /** Indexes into {@linkcode texts}. */
   readonly bodies: readonly number[];
-  /** Microseconds since the event before. */
+  /** Microseconds since the previous event. */
   readonly stepsUs: readonly number[];
-  /** Positions in `FATES`. */
-  readonly fates: readonly number[];
-  /** How many messages back: 1 is the newest that was heard of, 0 the next one, heard of now. */
-  readonly backs: readonly number[];
+  /** Indexes into `DELIVERY_OUTCOMES`. */
+  readonly outcomes: readonly number[];
+  /**
+   * Back-reference to each event's message: 0 introduces a new message, 1 is the most recent one,
+   * and so on.
+   */
+  readonly backRefs: readonly number[];
 }
 
-/** Positions are the numbers of messages. */
+/** Columnar message store, indexed by message number. */
 export class Messages {
   readonly names: string[] = [];
   readonly src: number[] = [];
   readonly dest: number[] = [];
   readonly bodies: string[] = [];
   readonly sentS: number[] = [];
-  readonly ways = new Ways();
-  /** By message: whether it is under way as it was sent. */
-  readonly #isOpen: boolean[] = [];
-  /** When further copies departed that have not arrived, by message. */
+  readonly deliveries = new DeliveryTable();
+  /** Whether the original copy of each message is still in flight. */
+  readonly #isInFlight: boolean[] = [];
+  /** Send times of in-flight duplicates, by message. */
   readonly #copies = new Map<number, number[]>();
   #nowUs = 0;
 
@@ -47,37 +53,37 @@ export class Messages {
     for (const name of block.src) this.src.push(name);
     for (const name of block.dest) this.dest.push(name);
     for (const body of block.bodies) this.bodies.push(block.texts[body]!);
-    // There may be a million.
+    // Indexed loop for speed: a run can have a million events.
     for (let i = 0; i < block.stepsUs.length; i++) {
       this.#nowUs += block.stepsUs[i]!;
       const nowS = this.#nowUs / 1e6;
-      const back = block.backs[i]!;
+      const back = block.backRefs[i]!;
       const message = this.sentS.length - back;
-      const fate = block.fates[i]!;
+      const outcome = block.outcomes[i]!;
       if (back === 0) {
         this.sentS.push(nowS);
-        this.#isOpen.push(fate === SENT);
+        this.#isInFlight.push(outcome === SENT);
       }
-      if (fate === DUPLICATED) this.#copy(message, nowS);
-      else if (fate !== SENT) this.#arrive(message, nowS, fate);
+      if (outcome === DUPLICATED) this.#copy(message, nowS);
+      else if (outcome !== SENT) this.#arrive(message, nowS, outcome);
     }
   }
 
-  /** What has not arrived until now never will. */
+  /** Records all undelivered messages as still in flight at the end of the run. */
   end(endS: number): void {
-    const keep = (message: number, fromS: number, isCopy: boolean): void =>
-      this.ways.add(message, fromS, Math.max(endS, fromS), UNDER_WAY, isCopy);
-    for (const [message, isOpen] of this.#isOpen.entries()) {
-      if (isOpen) keep(message, this.sentS[message]!, false);
-      this.#isOpen[message] = false;
+    const record = (message: number, fromS: number, isCopy: boolean): void =>
+      this.deliveries.add(message, fromS, Math.max(endS, fromS), IN_FLIGHT, isCopy);
+    for (const [message, isInFlight] of this.#isInFlight.entries()) {
+      if (isInFlight) record(message, this.sentS[message]!, false);
+      this.#isInFlight[message] = false;
     }
     for (const [message, copies] of this.#copies) {
-      for (const fromS of copies) keep(message, fromS, true);
+      for (const fromS of copies) record(message, fromS, true);
     }
     this.#copies.clear();
   }
 
-  /** How many were sent in each of `count` equal parts of the run. */
+  /** Returns a histogram of send times with `count` equal buckets. */
   activity(endS: number, count: number): Float64Array {
     const sent = new Float64Array(count);
     for (const atS of this.sentS) {
@@ -86,7 +92,7 @@ export class Messages {
     return sent;
   }
 
-  /** Sender, receiver and body as one text, to be searched. */
+  /** Returns the sender, receiver and body as one searchable string. */
   textOf(message: number): string {
     return `${this.from(message)} ${this.to(message)} ${this.bodies[message]}`;
   }
@@ -109,11 +115,11 @@ export class Messages {
     else copies.push(fromS);
   }
 
-  /** As it was sent first, then copies in the order in which they were made. */
-  #arrive(message: number, toS: number, fate: number): void {
-    const isCopy = !this.#isOpen[message];
-    this.#isOpen[message] = false;
+  /** Completes a delivery: the original first, then duplicates in creation order. */
+  #arrive(message: number, toS: number, outcome: number): void {
+    const isCopy = !this.#isInFlight[message];
+    this.#isInFlight[message] = false;
     const copyS = isCopy ? this.#copies.get(message)?.shift() : undefined;
-    this.ways.add(message, copyS ?? this.sentS[message]!, toS, fate, isCopy);
+    this.deliveries.add(message, copyS ?? this.sentS[message]!, toS, outcome, isCopy);
   }
 }

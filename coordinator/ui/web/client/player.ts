@@ -1,94 +1,88 @@
 /**
- * Plays runs: a ring for each, one time for all. Whatever the source is, it makes a {@linkcode Run} and shows it.
+ * Plays one or more {@linkcode Run}s side by side, each as a ring of robots, on a shared time axis.
  *
  * @module
  */
-import { type Browser, element, find, type PageElement } from "./dom.ts";
-import { wayInWords } from "./finder.ts";
+import { element, find } from "./dom.ts";
+import { summarizeDelivery } from "./message_search.ts";
 import { Playhead } from "./playhead.ts";
-import { drawRing, seenAt } from "./ring.ts";
+import { drawRing, hitTest } from "./ring.ts";
 import type { Moment } from "./ring_messages.ts";
 import type { Run } from "./run.ts";
-import { surface } from "./surface.ts";
+import { createSurface } from "./surface.ts";
 import { axisTime, drawTimeAxis } from "./time_axis.ts";
+import { REAL_TIME, SPEEDS } from "./speeds.ts";
 
-/** How long something stays in sight, in seconds of the one who watches. */
+/** Fade-out duration, in wall-clock seconds. */
 const FADE_S = 0.6;
 const RING_MAX = 640;
-/** What stands below the ring and must be seen with it. */
-const BELOW = 370;
+/** Viewport height reserved for the controls below the ring, in pixels. */
+const CONTROLS_HEIGHT = 370;
 const RING_MIN = 300;
-/** Of a ring without robots. */
+/** Canvas height when there are no robots. */
 const EMPTY_HEIGHT = 60;
 const AXIS_HEIGHT = 150;
-/** Rounds a second, or seconds of the run. */
-export const SPEEDS: readonly number[] = [0.25, 0.5, 1, 2, 5, 10, 50];
-/** The speed of who watches a run that goes on. */
-export const REAL_TIME = "real time";
-/** How long a run takes at first, if it can be. */
+/** The initial speed is chosen so that playback takes at most this long, if possible. */
 const PLAYED_S_MAX = 40;
-/** Without gossip there are no rounds, but seconds. */
-const SECOND = 1;
+/** Round length assumed for runs without gossip rounds. */
+const DEFAULT_ROUND_S = 1;
 
-const IN_WORDS = {
-  absent: "has not begun",
+const CONDITION_LABELS = {
+  absent: "has not started",
   up: "is up",
-  done: "believes that all is said",
+  done: "is quiescent",
   winner: "has won",
-  paused: "stands still",
+  paused: "is paused",
   down: "is down",
 } as const;
 
-export interface Picture {
-  /** Above the ring, where there are several. */
+export interface Panel {
+  /** Title above the ring when several runs are compared. */
   readonly name: string;
-  /** Below what robots know. */
+  /** Note displayed below the headline. */
   readonly remark?: string;
   readonly run: Run;
 }
 
 export class Player {
   readonly playhead: Playhead;
-  /** The robot that is looked at, in all pictures. */
+  /** Index of the selected robot, shared by all panels. */
   selected: number | undefined;
-  /** The message that is looked at, in one of them. */
-  #way: number | undefined;
-  /** The picture in which somebody looked last. */
-  #picture = 0;
-  readonly #browser: Browser;
-  readonly #rings: PageElement;
+  /** Index of the selected delivery in the active panel. */
+  #delivery: number | undefined;
+  /** Index of the panel with the most recent selection. */
+  #activePanel = 0;
+  readonly #rings: HTMLElement;
   readonly #redrawAxis: () => void;
-  #pictures: readonly Picture[] = [];
+  #panels: readonly Panel[] = [];
   #hasSpeed = false;
   #redrawRings: readonly (() => void)[] = [];
 
-  constructor(browser: Browser) {
-    this.#browser = browser;
-    this.#rings = find(browser, "#rings");
-    this.playhead = new Playhead(browser);
-    this.playhead.onChange(() => this.#tell());
-    const axis = find(browser, "#axis");
-    this.#redrawAxis = surface(
-      browser,
+  constructor() {
+    this.#rings = find("#rings");
+    this.playhead = new Playhead();
+    this.playhead.onChange(() => this.#render());
+    const axis = find("#axis", HTMLCanvasElement);
+    this.#redrawAxis = createSurface(
       axis,
       () => AXIS_HEIGHT,
       (sheet) => {
         const { atS, endS } = this.playhead;
-        drawTimeAxis(this.#pictures, { atS, endS }, sheet);
+        drawTimeAxis(this.#panels, { atS, endS }, sheet);
       },
     ).redraw;
     this.#listen(axis);
   }
 
-  /** Shows these runs, at the same moment as before. */
-  show(pictures: readonly Picture[]): void {
-    const isOther = pictures.length !== this.#pictures.length;
-    this.#pictures = pictures;
-    this.#way = undefined;
-    const robots = Math.min(...pictures.map(({ run }) => run.robots.count));
+  /** Replaces the displayed runs and keeps the playback position. */
+  show(panels: readonly Panel[]): void {
+    const hasLayoutChanged = panels.length !== this.#panels.length;
+    this.#panels = panels;
+    this.#delivery = undefined;
+    const robots = Math.min(...panels.map(({ run }) => run.robots.count));
     if (this.selected !== undefined && this.selected >= robots) this.selected = undefined;
-    if (isOther) this.#makeRings();
-    if (isOther) this.#picture = 0;
+    if (hasLayoutChanged) this.#makeRings();
+    if (hasLayoutChanged) this.#activePanel = 0;
     if (!this.#hasSpeed) this.#chooseSpeed();
     this.#setSpeed();
     this.refresh();
@@ -99,130 +93,133 @@ export class Player {
     this.playhead.play();
   }
 
-  /** So that a long run does not take minutes. */
+  /** Picks an initial speed at which a long run does not take minutes to play. */
   #chooseSpeed(): void {
-    const rounds = Math.max(...this.#pictures.map(({ run }) => run.endS)) / this.#roundS;
+    const rounds = Math.max(...this.#panels.map(({ run }) => run.endS)) / this.#roundS;
     const speed = SPEEDS.find((each) => each >= 1 && rounds / each <= PLAYED_S_MAX);
-    const chosen = this.playhead.isOpen ? REAL_TIME : String(speed ?? SPEEDS.at(-1));
-    find(this.#browser, "#speed").value = chosen;
+    const chosen = this.playhead.isLive ? REAL_TIME : String(speed ?? SPEEDS.at(-1));
+    find("#speed", HTMLSelectElement).value = chosen;
     this.#hasSpeed = true;
   }
 
   #setSpeed(): void {
-    const { value } = find(this.#browser, "#speed");
+    const { value } = find("#speed", HTMLSelectElement);
     this.playhead.speed = value === REAL_TIME ? 1 : Number(value) * this.#roundS;
   }
 
-  /** Called when runs have grown. */
+  /** Updates the player after events were appended to its runs. */
   refresh(): void {
-    this.playhead.endS = Math.max(...this.#pictures.map(({ run }) => run.endS), 0);
+    this.playhead.endS = Math.max(...this.#panels.map(({ run }) => run.endS), 0);
     this.playhead.seek(this.playhead.atS);
   }
 
-  /** Between two ticks of a robot. */
+  /** Gossip interval, in seconds. */
   get #roundS(): number {
-    return this.#pictures[0]?.run.facts.roundS ?? SECOND;
+    return this.#panels[0]?.run.facts.roundS ?? DEFAULT_ROUND_S;
   }
 
-  #moment(picture: number): Moment {
+  #moment(panel: number): Moment {
     const { atS, speed } = this.playhead;
-    const way = this.#picture === picture ? this.#way : undefined;
-    return { atS, fadeS: FADE_S * speed, robot: this.selected, way };
+    const delivery = this.#activePanel === panel ? this.#delivery : undefined;
+    return { atS, fadeS: FADE_S * speed, robot: this.selected, delivery };
   }
 
   #makeRings(): void {
-    const figures = this.#pictures.map((_, i) => {
-      const figure = element(this.#browser, "figure", "", "ring");
-      const caption = element(this.#browser, "figcaption");
-      const canvas = element(this.#browser, "canvas");
+    const figures = this.#panels.map((_, i) => {
+      const figure = element("figure", "", "ring");
+      const caption = element("figcaption");
+      const canvas = element("canvas");
       figure.append(caption, canvas);
       return { figure, canvas, caption, i };
     });
     this.#rings.replaceChildren(...figures.map(({ figure }) => figure));
     this.#redrawRings = figures.map(({ canvas, caption, i }) => {
       const height = (): number => {
-        if (this.#pictures[i]?.run.robots.count === 0) return EMPTY_HEIGHT;
-        const room = Math.max(RING_MIN, this.#browser.innerHeight - BELOW);
-        return Math.min(canvas.clientWidth, room, RING_MAX);
+        if (this.#panels[i]?.run.robots.count === 0) return EMPTY_HEIGHT;
+        const available = Math.max(RING_MIN, window.innerHeight - CONTROLS_HEIGHT);
+        return Math.min(canvas.clientWidth, available, RING_MAX);
       };
-      const { redraw, look } = surface(this.#browser, canvas, height, (sheet) => {
-        const picture = this.#pictures[i];
-        if (picture === undefined) return;
-        const every = drawRing(picture.run, this.#moment(i), sheet);
-        caption.replaceChildren(...this.#headline(picture, every));
+      const { redraw, current } = createSurface(canvas, height, (sheet) => {
+        const panel = this.#panels[i];
+        if (panel === undefined) return;
+        const every = drawRing(panel.run, this.#moment(i), sheet);
+        caption.replaceChildren(...this.#headline(panel, every));
       });
       canvas.addEventListener("click", ({ offsetX, offsetY }) => {
-        const [run, sheet] = [this.#pictures[i]?.run, look()];
+        const [run, sheet] = [this.#panels[i]?.run, current()];
         if (run === undefined || sheet === undefined) return;
-        this.#look(i, seenAt(run, this.#moment(i), sheet, offsetX, offsetY));
+        this.#select(i, hitTest(run, this.#moment(i), sheet, offsetX, offsetY));
       });
       canvas.setAttribute("tabindex", "0");
       canvas.setAttribute("role", "application");
-      canvas.setAttribute("aria-label", "Robots on a ring: arrow up and arrow down choose one.");
+      canvas.setAttribute(
+        "aria-label",
+        "Ring of robots. Use the up and down arrow keys to select a robot.",
+      );
       canvas.addEventListener("keydown", (event) => {
         const by = { ArrowUp: -1, ArrowDown: 1 }[event.key];
-        const count = this.#pictures[i]?.run.robots.count ?? 0;
+        const count = this.#panels[i]?.run.robots.count ?? 0;
         if (by === undefined || count === 0) return;
         event.preventDefault();
         const from = this.selected ?? (by === 1 ? -1 : count);
-        this.#look(i, { robot: (from + by + count) % count, way: undefined });
+        this.#select(i, { robot: (from + by + count) % count, delivery: undefined });
       });
       return redraw;
     });
   }
 
-  #look(picture: number, { robot, way }: Pick<Moment, "robot" | "way">): void {
+  #select(panel: number, { robot, delivery }: Pick<Moment, "robot" | "delivery">): void {
     this.selected = robot;
-    this.#way = way;
-    this.#picture = picture;
-    // Whoever shows the moment shows this, too.
+    this.#delivery = delivery;
+    this.#activePanel = panel;
+    // Seek in place so that playhead listeners render the new selection.
     this.playhead.seek(this.playhead.atS);
   }
 
-  #headline({ name, remark, run }: Picture, every: number): (PageElement | string)[] {
+  #headline({ name, remark, run }: Panel, every: number): (HTMLElement | string)[] {
     const { atS } = this.playhead;
     const { count } = run.robots;
-    if (count === 0) return ["Nobody has been heard of yet"];
+    if (count === 0) return ["No robots have reported yet"];
     const counted = run.robots.total === 0 ? run.robots.upAt(atS) : run.robots.completeAt(atS);
-    const figure = element(this.#browser, "strong", `${counted} of ${count}`);
+    const figure = element("strong", `${counted} of ${count}`);
     const remarks = [remark, every > 1 && `1 in ${every} messages drawn`].filter(Boolean);
-    const small = remarks.map((text) => element(this.#browser, "small", String(text)));
-    const label = element(this.#browser, "span", name, "name");
-    return [...(name === "" ? [] : [label]), figure, ` ${claimOf(name, run)}`, ...small];
+    const small = remarks.map((text) => element("small", String(text)));
+    const label = element("span", name, "name");
+    return [...(name === "" ? [] : [label]), figure, ` ${headlineSuffix(name, run)}`, ...small];
   }
 
-  #tell(): void {
+  #render(): void {
     const { atS, endS, isPlaying } = this.playhead;
-    find(this.#browser, "#play").setAttribute("aria-label", isPlaying ? "Pause" : "Play");
-    find(this.#browser, "#play").dataset["playing"] = String(isPlaying);
-    const axis = find(this.#browser, "#axis");
-    const hasRounds = this.#pictures[0]?.run.facts.roundS !== undefined;
+    find("#play").setAttribute("aria-label", isPlaying ? "Pause" : "Play");
+    find("#play").dataset["playing"] = String(isPlaying);
+    const axis = find("#axis", HTMLCanvasElement);
+    const hasRounds = this.#panels[0]?.run.facts.roundS !== undefined;
     const round = hasRounds ? `round ${Math.floor((atS + 1e-6) / this.#roundS)}` : "";
     const seconds = `${atS.toFixed(2)} s`;
     axis.setAttribute("aria-valuenow", atS.toFixed(3));
     axis.setAttribute("aria-valuemax", endS.toFixed(3));
     axis.setAttribute("aria-valuetext", `${round}, ${seconds}`);
-    find(this.#browser, "#round").textContent = round;
-    find(this.#browser, "#seconds").textContent = seconds;
-    find(this.#browser, "#about").textContent = this.#about();
+    find("#round").textContent = round;
+    find("#seconds").textContent = seconds;
+    find("#about").textContent = this.#describeSelection();
     this.#redrawAxis();
     for (const redraw of this.#redrawRings) redraw();
   }
 
-  /** What there is to say of the robot or the message that is looked at. */
-  #about(): string {
-    const { name, run } = this.#pictures[this.#picture] ?? {};
+  /** Describes the selected robot or message. */
+  #describeSelection(): string {
+    const { name, run } = this.#panels[this.#activePanel] ?? {};
     if (run === undefined || run.robots.count === 0) return "";
-    if (this.#way !== undefined) return wayInWords(run.messages, this.#way);
-    if (this.selected === undefined) return "Click a robot or a message to learn more of it.";
+    if (this.#delivery !== undefined) return summarizeDelivery(run.messages, this.#delivery);
+    if (this.selected === undefined) return "Click a robot or a message for details.";
     const { condition, known } = run.robots.at(this.selected, this.playhead.atS);
     const { total } = run.robots;
     const knowledge = total === 0 ? "" : ` and knows ${known} of ${total} words`;
     const where = name === "" ? "" : `${name}: `;
-    return `${where}${run.facts.nodes[this.selected]} ${IN_WORDS[condition]}${knowledge}.`;
+    return `${where}${run.facts.nodes[this.selected]} ${CONDITION_LABELS[condition]}${knowledge}.`;
   }
 
-  #listen(axis: PageElement): void {
+  #listen(axis: HTMLCanvasElement): void {
     const { playhead } = this;
     const seekTo = (x: number): void =>
       playhead.seek(axisTime(x, { atS: playhead.atS, endS: playhead.endS }, axis.clientWidth));
@@ -234,7 +231,7 @@ export class Player {
     axis.addEventListener("pointermove", ({ offsetX, buttons }) => {
       if (buttons !== 0) seekTo(offsetX);
     });
-    find(this.#browser, "#speed").addEventListener("change", () => this.#setSpeed());
+    find("#speed", HTMLSelectElement).addEventListener("change", () => this.#setSpeed());
     const toggle = (): void => {
       if (playhead.isPlaying) playhead.pause();
       else this.play();
@@ -243,9 +240,9 @@ export class Player {
       playhead.pause();
       playhead.seek(this.#nextEventS(by));
     };
-    find(this.#browser, "#play").addEventListener("click", toggle);
-    find(this.#browser, "#back").addEventListener("click", () => step(-1));
-    find(this.#browser, "#forward").addEventListener("click", () => step(1));
+    find("#play").addEventListener("click", toggle);
+    find("#back").addEventListener("click", () => step(-1));
+    find("#forward").addEventListener("click", () => step(1));
     const keys: Readonly<Record<string, () => void>> = {
       " ": toggle,
       ArrowLeft: () => step(-1),
@@ -255,12 +252,12 @@ export class Player {
       Home: () => playhead.seek(0),
       End: () => playhead.seek(playhead.endS),
     };
-    this.#browser.document.documentElement.addEventListener("keydown", (event) => {
+    document.documentElement.addEventListener("keydown", (event) => {
       const action = keys[event.key];
       if (action === undefined || event.ctrlKey || event.metaKey || event.altKey) return;
-      // What has the focus keeps its own keys.
+      // Do not intercept keys that the focused element handles.
       if (event.defaultPrevented) return;
-      const { tagName } = event.target;
+      const { tagName } = event.target as Element;
       if (["INPUT", "SELECT", "TEXTAREA"].includes(tagName)) return;
       if (["BUTTON", "SUMMARY"].includes(tagName) && event.key === " ") return;
       event.preventDefault();
@@ -268,12 +265,12 @@ export class Player {
     });
   }
 
-  /** When the next message leaves or arrives, or the last one did. */
+  /** Returns the time of the next (1) or previous (-1) send or arrival. */
   #nextEventS(by: 1 | -1): number {
     const { atS } = this.playhead;
     const [from, to] = by === 1 ? [atS, atS + this.#roundS] : [atS - this.#roundS, atS];
-    const times = this.#pictures
-      .flatMap(({ run }) => run.messages.ways.listed(from, to))
+    const times = this.#panels
+      .flatMap(({ run }) => run.messages.deliveries.list(from, to))
       .flatMap(({ fromS, toS }) => [fromS, toS])
       .filter((timeS) => (timeS - atS) * by > 1e-6);
     if (times.length === 0) return atS + by * this.#roundS;
@@ -281,8 +278,8 @@ export class Player {
   }
 }
 
-/** What is said of those that were counted; briefly beside others. */
-function claimOf(name: string, { facts }: Run): string {
+/** Returns the headline text after the robot count. Side-by-side panels use a shorter form. */
+function headlineSuffix(name: string, { facts }: Run): string {
   const { words } = facts.gossip ?? {};
   if (words === undefined) return "are up";
   if (name !== "") return words === 1 ? "know it" : "know all";

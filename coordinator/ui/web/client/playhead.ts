@@ -1,34 +1,31 @@
 /**
- * The moment that all pictures show, and how it moves.
+ * Playback position and speed, shared by all views on a page.
  *
  * @module
  */
-import type { Browser } from "./dom.ts";
 
-/** A page that was in the background must not jump, unless it follows what goes on. */
+/**
+ * Maximum time step per frame, so that playback does not jump after the tab was in the background.
+ * Not applied to live runs.
+ */
 const FRAME_S_MAX = 0.1;
 
-/** Times are seconds since the start of the run. */
+/** Playback clock. Times are in seconds since the start of the run. */
 export class Playhead {
-  /** How far there is something to show. */
+  /** End of the playable range. */
   endS = 0;
-  /** Since when there is. */
+  /** Start of the playable range. */
   startS = 0;
-  /** Whether more may come: then it waits at the end. */
-  isOpen = false;
-  /** Whether somebody has stopped it; at the end it stops by itself. */
+  /** Whether more events may arrive. If so, playback waits at the end instead of stopping. */
+  isLive = false;
+  /** Whether the user paused playback, as opposed to playback reaching the end. */
   isPaused = false;
-  readonly #browser: Browser;
-  readonly #changed: (() => void)[] = [];
+  readonly #listeners: (() => void)[] = [];
   #atS = 0;
-  /** Of the run in a second of the one who watches. */
+  /** Seconds of run time per wall-clock second. */
   #speed = 1;
   #isPlaying = false;
   #frameMs: number | undefined;
-
-  constructor(browser: Browser) {
-    this.#browser = browser;
-  }
 
   get atS(): number {
     return this.#atS;
@@ -40,51 +37,51 @@ export class Playhead {
 
   set speed(speed: number) {
     this.#speed = speed;
-    this.#tell();
+    this.#notify();
   }
 
   get isPlaying(): boolean {
     return this.#isPlaying;
   }
 
-  onChange(changed: () => void): void {
-    this.#changed.push(changed);
+  onChange(listener: () => void): void {
+    this.#listeners.push(listener);
   }
 
   seek(atS: number): void {
     this.#atS = Math.max(this.startS, Math.min(atS, this.endS));
-    this.#tell();
+    this.#notify();
   }
 
-  /** From the start again, if it is at the end. */
+  /** Starts playback, rewinding first if a finished run is at its end. */
   play(): void {
     this.isPaused = false;
-    if (this.#atS >= this.endS && !this.isOpen) this.#atS = this.startS;
+    if (this.#atS >= this.endS && !this.isLive) this.#atS = this.startS;
     if (this.#isPlaying) return;
     this.#isPlaying = true;
     this.#frameMs = undefined;
-    this.#browser.requestAnimationFrame(this.#frame);
-    this.#tell();
+    requestAnimationFrame(this.#frame);
+    this.#notify();
   }
 
   pause(): void {
     this.isPaused = true;
     this.#isPlaying = false;
-    this.#tell();
+    this.#notify();
   }
 
   readonly #frame = (nowMs: number): void => {
     if (!this.#isPlaying) return;
-    const mostS = this.isOpen ? Infinity : FRAME_S_MAX;
-    const passedS = Math.min((nowMs - (this.#frameMs ?? nowMs)) / 1000, mostS);
+    const maxStepS = this.isLive ? Infinity : FRAME_S_MAX;
+    const elapsedS = Math.min((nowMs - (this.#frameMs ?? nowMs)) / 1000, maxStepS);
     this.#frameMs = nowMs;
-    this.#atS = Math.min(this.#atS + passedS * this.#speed, this.endS);
-    if (this.#atS >= this.endS && !this.isOpen) this.#isPlaying = false;
-    else this.#browser.requestAnimationFrame(this.#frame);
-    this.#tell();
+    this.#atS = Math.min(this.#atS + elapsedS * this.#speed, this.endS);
+    if (this.#atS >= this.endS && !this.isLive) this.#isPlaying = false;
+    else requestAnimationFrame(this.#frame);
+    this.#notify();
   };
 
-  #tell(): void {
-    for (const changed of this.#changed) changed();
+  #notify(): void {
+    for (const listener of this.#listeners) listener();
   }
 }

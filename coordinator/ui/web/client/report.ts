@@ -1,29 +1,31 @@
 /**
- * The program of a page about a recorded run.
+ * Entry point of the report page for a recorded run.
  *
  * @module
  */
-import { type Browser, find } from "./dom.ts";
-import { readMessages, recordedRun } from "./load.ts";
+import { find } from "./dom.ts";
+import { readMessages, loadRun } from "./load.ts";
 import { showMessages } from "./message_view.ts";
 import { Player } from "./player.ts";
 
-export async function start(browser: Browser): Promise<void> {
-  const status = find(browser, "#status");
+async function start(): Promise<void> {
+  const status = find("#status");
   try {
-    const run = await recordedRun(browser);
-    const player = new Player(browser);
+    const run = await loadRun();
+    const player = new Player();
     player.show([{ name: "", run }]);
     player.playhead.seek(run.facts.endS);
-    await new Promise<void>((drawn) => {
-      browser.requestAnimationFrame(() => setTimeout(drawn));
+    await new Promise<void>((resolve) => {
+      requestAnimationFrame(() => setTimeout(resolve));
     });
-    await readMessages(browser, run);
+    await readMessages(run);
     player.refresh();
-    showMessages(browser, player.playhead, run);
+    showMessages(player.playhead, run);
     status.textContent = "";
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
-    status.textContent = `The pictures cannot be drawn here: ${why}`;
+    const reason = error instanceof Error ? error.message : String(error);
+    status.textContent = `Cannot display the replay: ${reason}`;
   }
 }
+
+void start();

@@ -1,62 +1,72 @@
 /**
- * The robots of a run at one moment, and the messages between them.
+ * Draws the ring of robots and the messages between them at one point in time.
  *
  * @module
  */
 import { isUp, type Knowledge } from "./robots.ts";
-import { drawTraffic, type Moment, trafficAt, wayNear } from "./ring_messages.ts";
-import { dividedSeats, type Seats, seatsOf } from "./ring_seats.ts";
+import { drawTraffic, type Moment, trafficAt, deliveryNear } from "./ring_messages.ts";
+import { separateGroups, type RingLayout, layOutRing } from "./ring_layout.ts";
 import type { FaultFacts, Run } from "./run.ts";
 import type { Surface } from "./surface.ts";
 
-/** Circles that are at least this large have their names in them. */
+/** Minimum circle radius for drawing the robot's name, in pixels. */
 const NAMED_RADIUS = 12;
 
-/** Shades of knowledge: one path for each is quick for any number of robots. */
+/**
+ * Number of fill shades for progress. Drawing one path per shade is fast for any number of robots.
+ */
 const SHADES = 12;
 
-/** How far a cut moves the parts of the ring, as a share of its size. */
+/** Gap between the sides of a partition, as a fraction of the ring size. */
 const GAP = 0.1;
 
-/** Draws it; returns 1 when every message is there, 2 when it is every second one, and so on. */
+/**
+ * Draws the ring and returns the sampling interval: 1 if every message was drawn, 2 for every other
+ * message, and so on.
+ */
 export function drawRing(run: Run, moment: Moment, sheet: Surface): number {
-  const seats = seatsAt(run, moment, sheet);
-  const traffic = trafficAt(run, moment, seats);
+  const layout = layoutAt(run, moment, sheet);
+  const traffic = trafficAt(run, moment, layout);
   sheet.context.translate(sheet.width / 2, sheet.height / 2);
-  drawTraffic(run, traffic, moment, seats, sheet);
-  drawRobots(run, moment, seats, sheet);
+  drawTraffic(run, traffic, moment, layout, sheet);
+  drawRobots(run, moment, layout, sheet);
   return traffic.every;
 }
 
-/** The robot or the message under a point of the canvas. */
-export function seenAt(
+/** Returns the robot or message at a canvas position. */
+export function hitTest(
   run: Run,
   moment: Moment,
   sheet: Surface,
   canvasX: number,
   canvasY: number,
-): Pick<Moment, "robot" | "way"> {
-  const seats = seatsAt(run, moment, sheet);
+): Pick<Moment, "robot" | "delivery"> {
+  const layout = layoutAt(run, moment, sheet);
   const [x, y] = [canvasX - sheet.width / 2, canvasY - sheet.height / 2];
-  const distance = (robot: number): number => Math.hypot(seats.x[robot]! - x, seats.y[robot]! - y);
-  const reach = Math.max(seats.radius, 8) + 4;
-  const robots = [...run.facts.nodes.keys()].filter((robot) => distance(robot) <= reach);
+  const distance = (robot: number): number =>
+    Math.hypot(layout.x[robot]! - x, layout.y[robot]! - y);
+  const hitRadius = Math.max(layout.radius, 8) + 4;
+  const robots = [...run.facts.nodes.keys()].filter((robot) => distance(robot) <= hitRadius);
   const [nearest] = robots.sort((a, b) => distance(a) - distance(b));
-  if (nearest !== undefined) return { robot: nearest, way: undefined };
-  return { robot: undefined, way: wayNear(trafficAt(run, moment, seats), x, y) };
+  if (nearest !== undefined) return { robot: nearest, delivery: undefined };
+  return { robot: undefined, delivery: deliveryNear(trafficAt(run, moment, layout), x, y) };
 }
 
-function seatsAt({ facts }: Run, { atS, fadeS }: Moment, { width, height }: Surface): Seats {
+function layoutAt({ facts }: Run, { atS, fadeS }: Moment, { width, height }: Surface): RingLayout {
   const size = Math.min(width, height);
-  const cut = facts.faults.findLast(
+  const partition = facts.faults.findLast(
     ({ groups, fromS, toS }) => groups !== undefined && fromS <= atS && atS < toS + fadeS,
   );
   const inner = size * (1 - GAP);
-  const seats = seatsOf(facts.nodes.length, inner);
-  if (cut === undefined) return seats;
-  // They part as a cut begins, and come together when it ends.
-  const parted = Math.min((atS - cut.fromS) / fadeS, 1 - (atS - cut.toS) / fadeS, 1);
-  return dividedSeats(seats, groupsOf(cut, facts.nodes), parted * GAP * size * 0.75);
+  const layout = layOutRing(facts.nodes.length, inner);
+  if (partition === undefined) return layout;
+  // Animate the groups apart when the partition starts, and back when it heals.
+  const separation = Math.min(
+    (atS - partition.fromS) / fadeS,
+    1 - (atS - partition.toS) / fadeS,
+    1,
+  );
+  return separateGroups(layout, groupsOf(partition, facts.nodes), separation * GAP * size * 0.75);
 }
 
 function groupsOf({ groups = [] }: FaultFacts, nodes: readonly string[]): number[] {
@@ -67,7 +77,7 @@ function groupsOf({ groups = [] }: FaultFacts, nodes: readonly string[]): number
 function drawRobots(
   run: Run,
   { atS, robot: selected }: Moment,
-  seats: Seats,
+  layout: RingLayout,
   sheet: Surface,
 ): void {
   const { robots, facts } = run;
@@ -75,27 +85,27 @@ function drawRobots(
   const states = facts.nodes.map((_, robot) => robots.at(robot, atS));
   const shadeOf = ({ known }: Knowledge): number =>
     robots.total === 0 ? 0 : Math.round((known / robots.total) * SHADES);
-  const circles = (wanted: (state: Knowledge) => boolean, radius = seats.radius): void => {
+  const circles = (matches: (state: Knowledge) => boolean, radius = layout.radius): void => {
     context.beginPath();
     for (const [robot, state] of states.entries()) {
-      if (!wanted(state)) continue;
-      context.moveTo(seats.x[robot]! + radius, seats.y[robot]!);
-      context.arc(seats.x[robot]!, seats.y[robot]!, radius, 0, 2 * Math.PI);
+      if (!matches(state)) continue;
+      context.moveTo(layout.x[robot]! + radius, layout.y[robot]!);
+      context.arc(layout.x[robot]!, layout.y[robot]!, radius, 0, 2 * Math.PI);
     }
   };
-  // A halo: lines around robots say how they are.
+  // Mark the selection with a halo, because outlines already indicate a robot's condition.
   if (selected !== undefined) {
     context.fillStyle = color("ink");
     context.globalAlpha = 0.3;
     context.beginPath();
-    context.arc(seats.x[selected]!, seats.y[selected]!, seats.radius * 1.17 + 8, 0, 2 * Math.PI);
+    context.arc(layout.x[selected]!, layout.y[selected]!, layout.radius * 1.17 + 8, 0, 2 * Math.PI);
     context.fill();
     context.globalAlpha = 1;
   }
-  // Many small circles take a browser long: none that nobody sees.
-  if (seats.radius >= NAMED_RADIUS) {
+  // Skip the background for small circles, where it is invisible and slow to draw.
+  if (layout.radius >= NAMED_RADIUS) {
     context.fillStyle = color("paper");
-    circles(() => true, seats.radius + 1);
+    circles(() => true, layout.radius + 1);
     context.fill();
   }
   context.fillStyle = color("empty");
@@ -108,27 +118,27 @@ function drawRobots(
     context.fill();
   }
   context.globalAlpha = 1;
-  context.lineWidth = Math.min(2, seats.radius / 3);
-  context.setLineDash(seats.radius < NAMED_RADIUS ? [] : [4, 4]);
-  for (const [condition, name] of GONE) {
+  context.lineWidth = Math.min(2, layout.radius / 3);
+  context.setLineDash(layout.radius < NAMED_RADIUS ? [] : [4, 4]);
+  for (const [condition, name] of INACTIVE_OUTLINES) {
     context.strokeStyle = color(name);
-    circles((state) => state.condition === condition, seats.radius - 1);
+    circles((state) => state.condition === condition, layout.radius - 1);
     context.stroke();
   }
   context.setLineDash([]);
-  context.lineWidth = Math.min(2, seats.radius / 3);
+  context.lineWidth = Math.min(2, layout.radius / 3);
   context.strokeStyle = color("know");
-  circles(({ condition }) => condition === "done", seats.radius * 1.17 + 1);
+  circles(({ condition }) => condition === "done", layout.radius * 1.17 + 1);
   context.stroke();
   context.strokeStyle = color("ink");
-  circles(({ condition }) => condition === "winner", seats.radius * 1.17 + 1);
+  circles(({ condition }) => condition === "winner", layout.radius * 1.17 + 1);
   context.lineWidth = 3;
   context.stroke();
-  if (seats.radius >= NAMED_RADIUS) drawNames(run, states, seats, sheet);
+  if (layout.radius >= NAMED_RADIUS) drawNames(run, states, layout, sheet);
 }
 
-/** Robots that do not run, and the colours of their outlines. */
-const GONE = [
+/** Outline colors for robots that are not running. */
+const INACTIVE_OUTLINES = [
   ["down", "bad"],
   ["absent", "soft"],
 ] as const;
@@ -136,17 +146,17 @@ const GONE = [
 function drawNames(
   { facts, robots }: Run,
   states: readonly Knowledge[],
-  seats: Seats,
+  layout: RingLayout,
   { context, color }: Surface,
 ): void {
-  context.font = `600 ${Math.round(seats.radius * 0.62)}px system-ui, sans-serif`;
+  context.font = `600 ${Math.round(layout.radius * 0.62)}px system-ui, sans-serif`;
   context.textAlign = "center";
   context.textBaseline = "middle";
   for (const [robot, state] of states.entries()) {
-    const gone = GONE.find(([condition]) => condition === state.condition)?.[1];
+    const outline = INACTIVE_OUTLINES.find(([condition]) => condition === state.condition)?.[1];
     const isDark = state.known * 2 > robots.total;
-    context.fillStyle = color(gone ?? (isDark ? "on-know" : "ink"));
-    context.fillText(facts.nodes[robot]!, seats.x[robot]!, seats.y[robot]! + 1);
+    context.fillStyle = color(outline ?? (isDark ? "on-know" : "ink"));
+    context.fillText(facts.nodes[robot]!, layout.x[robot]!, layout.y[robot]! + 1);
   }
   context.textAlign = "start";
 }

@@ -1,27 +1,27 @@
 /**
- * What became of each robot over time: how it was and how much it knew. Any moment can be asked for, so a
- * run can be played backwards.
+ * History of each robot's condition and word count. Supports queries at any time, so the player can
+ * seek backward.
  *
  * @module
  */
 
-/** How a robot is. Positions are what blocks carry. */
+/** Possible robot conditions. Blocks store indexes into this array. */
 export const CONDITIONS = ["up", "done", "winner", "paused", "down"] as const;
 
 export type Condition = (typeof CONDITIONS)[number];
 
-/** Columns of changes: after each one a robot is in this condition and knows so much. */
+/** Columnar block of state changes. Each row holds a robot's new condition and word count. */
 export interface RobotBlock {
-  /** Microseconds since the change before. */
+  /** Microseconds since the previous change. */
   readonly stepsUs: readonly number[];
   readonly robots: readonly number[];
-  /** Positions in {@linkcode CONDITIONS}. */
+  /** Indexes into {@linkcode CONDITIONS}. */
   readonly conditions: readonly number[];
   readonly known: readonly number[];
 }
 
 export interface Knowledge {
-  /** `absent`: it has not begun yet. */
+  /** `absent` means that the robot has not started yet. */
   readonly condition: Condition | "absent";
   readonly known: number;
 }
@@ -32,13 +32,13 @@ interface Changes {
   readonly known: number[];
 }
 
-const NOT_YET: Knowledge = { condition: "absent", known: 0 };
+const NOT_STARTED: Knowledge = { condition: "absent", known: 0 };
 
 export class Robots {
   readonly count: number;
-  /** How much there is to know; 0: what robots know is not recorded. */
+  /** Total number of words, or 0 if the run does not track words. */
   readonly total: number;
-  /** When any robot learned or lost something, and what all of them knew from then on: 0 to 1. */
+  /** Time series of the mean fraction of words known: timestamps here, values in `shares`. */
   readonly sharesAtS: number[];
   readonly shares: number[] = [0];
   readonly #changes: readonly Changes[];
@@ -74,7 +74,7 @@ export class Robots {
   at(robot: number, atS: number): Knowledge {
     const { atS: times, conditions, known } = this.#changes[robot]!;
     const last = countUntil(times, atS) - 1;
-    if (last < 0) return NOT_YET;
+    if (last < 0) return NOT_STARTED;
     return { condition: CONDITIONS[conditions[last]!]!, known: known[last]! };
   }
 
@@ -82,7 +82,7 @@ export class Robots {
     return this.shares[countUntil(this.sharesAtS, atS) - 1] ?? 0;
   }
 
-  /** How many robots know everything. */
+  /** Counts the robots that know every word at `atS`. */
   completeAt(atS: number): number {
     let complete = 0;
     for (let robot = 0; robot < this.count; robot++) {
@@ -99,7 +99,7 @@ export class Robots {
     return up;
   }
 
-  /** From when to when each robot was down or paused; without end for what has not ended. */
+  /** Intervals in which a robot was down or paused. Ongoing outages end at `Infinity`. */
   get outages(): readonly Outage[] {
     return (this.#outages ??= this.#findOutages());
   }
@@ -128,8 +128,8 @@ export interface Outage {
   readonly toS: number;
 }
 
-/** How many of these ascending times have come at `atS`. */
-export function countUntil(times: readonly number[], atS: number): number {
+/** Counts the entries of a sorted array that are at most `atS`, using binary search. */
+function countUntil(times: readonly number[], atS: number): number {
   let low = 0;
   let high = times.length;
   while (low < high) {

@@ -1,22 +1,21 @@
 /**
- * A run as the player has it, whatever its source: facts first, then blocks of events in the order of their
- * times.
+ * The player's model of a real or simulated run: metadata followed by chronological event blocks.
  *
  * @module
  */
 import { type MessageBlock, Messages } from "./messages.ts";
 import { type RobotBlock, Robots } from "./robots.ts";
 
-/** What is known besides the events. Times are seconds since the start. */
+/** Run metadata. Times are in seconds since the start of the run. */
 export interface RunFacts {
   readonly endS: number;
-  /** What was before is forgotten. @default 0 */
+  /** Start of the retained history. @default 0 */
   readonly knownFromS?: number;
   readonly nodes: readonly string[];
-  /** Those that nodes may ask, such as stores. */
+  /** Names of the services that nodes can call, such as key-value stores. */
   readonly services: readonly string[];
   readonly faults: readonly FaultFacts[];
-  /** Between two ticks of a robot, where robots tick. */
+  /** Gossip interval, if the system gossips in rounds. */
   readonly roundS?: number;
   readonly gossip?: GossipFacts;
 }
@@ -26,18 +25,18 @@ export interface FaultFacts {
   readonly fromS: number;
   readonly toS: number;
   readonly what: string;
-  /** Who was down or stood still. */
+  /** Nodes that were killed or paused. */
   readonly nodes: readonly string[];
-  /** Of a cut: who could reach each other. */
+  /** For a partition, the groups of mutually reachable nodes. */
   readonly groups?: readonly (readonly string[])[];
 }
 
 export interface GossipFacts {
-  /** How much there is to know. */
+  /** Number of words in the secret. */
   readonly words: number;
   /** Messages of this type carry words. */
   readonly payload: string;
-  /** What theory expects all robots to know, 0 to 1, at even steps of time. */
+  /** Predicted mean fraction of words known, sampled at regular intervals. */
   readonly expected?: {
     readonly fromS: number;
     readonly stepS: number;
@@ -52,12 +51,15 @@ export interface RunBlock {
 
 export class Run {
   readonly facts: RunFacts;
-  /** How far it has come; grows while a run is watched. */
+  /** Duration so far. Increases during a live run. */
   endS: number;
   readonly messages = new Messages();
   readonly robots: Robots;
-  /** Places on the ring by number of a name; -1: none, as for clients. */
-  readonly #places: number[] = [];
+  /**
+   * Ring slot for each name index, or -1 for participants that are not on the ring, such as
+   * clients.
+   */
+  readonly #slots: number[] = [];
 
   constructor(facts: RunFacts) {
     this.facts = facts;
@@ -73,19 +75,19 @@ export class Run {
   addMessages(messages: MessageBlock): void {
     this.messages.add(messages);
     const { names } = this.messages;
-    for (const name of names.slice(this.#places.length)) {
-      this.#places.push(this.facts.nodes.indexOf(name));
+    for (const name of names.slice(this.#slots.length)) {
+      this.#slots.push(this.facts.nodes.indexOf(name));
     }
   }
 
-  /** From which robot to which a message goes. */
-  placesOf(message: number): readonly [from: number, to: number] {
+  /** Returns the ring slots of a message's sender and receiver. */
+  slotsOf(message: number): readonly [from: number, to: number] {
     const { src, dest } = this.messages;
-    return [this.#places[src[message]!]!, this.#places[dest[message]!]!];
+    return [this.#slots[src[message]!]!, this.#slots[dest[message]!]!];
   }
 }
 
-/** Whether a message carries what there is to know. */
+/** Returns whether a message carries words. Always true for runs that do not track words. */
 export function carriesWords(
   { facts, messages }: Pick<Run, "facts" | "messages">,
   message: number,

@@ -1,82 +1,60 @@
 /**
- * What a server sends while something goes on, and what the page says of the connection.
+ * Subscribes to server-sent events and displays the connection status.
  *
  * @module
  */
-import { type Browser, find } from "./dom.ts";
+import { find } from "./dom.ts";
 
-interface EventSource {
-  /** 2: it has given up. */
-  readonly readyState: number;
-  addEventListener(
-    type: string,
-    listener: (event: { readonly data: string; readonly lastEventId: string }) => void,
-  ): void;
-  close(): void;
-}
-
-const CLOSED = 2;
-
-export interface LiveBrowser extends Browser {
-  readonly document: Browser["document"] & {
-    readonly hidden: boolean;
-    addEventListener(type: "visibilitychange", listener: () => void): void;
-  };
-  readonly location: { readonly search: string };
-  readonly EventSource: new (url: string) => EventSource;
-}
-
-/** Says how things are. */
-export function tellStatus(browser: Browser, text: string, isBad: boolean): void {
-  const status = find(browser, "#status");
+/** Updates the page's status line. */
+export function showStatus(text: string, isError: boolean): void {
+  const status = find("#status");
   status.textContent = text;
-  status.className = isBad ? "failed" : "";
+  status.className = isError ? "failed" : "";
 }
 
 /**
- * Connects, and again whenever the connection is lost; nothing is missed. A page that nobody sees hangs up: a
- * browser has six connections to a server, for all of its tabs.
+ * Subscribes to the server's events and resumes after a disconnect without missing any. Hidden tabs
+ * disconnect, because a browser allows only six connections per server across all tabs.
  *
- * @param take What to do with the data of each kind of event; `open`: the server is there (again).
- * @returns Ends it.
+ * @param handlers Handler for each event type. `open` is called on every connect and reconnect.
+ * @returns A function that unsubscribes.
  */
-export function serverEvents(
-  browser: LiveBrowser,
-  take: Readonly<Record<string, (data: string) => void>>,
+export function subscribeToEvents(
+  handlers: Readonly<Record<string, (data: string) => void>>,
 ): () => void {
   let source: EventSource | undefined;
   let lastId = "";
   const connect = (): void => {
-    const query = new URLSearchParams(browser.location.search);
+    const query = new URLSearchParams(location.search);
     if (lastId !== "") query.set("last", lastId);
-    const opened = new browser.EventSource(`events?${query.toString()}`);
+    const opened = new EventSource(`events?${query.toString()}`);
     source = opened;
-    opened.addEventListener("open", () => tellStatus(browser, "Live", false));
+    opened.addEventListener("open", () => showStatus("Live", false));
     opened.addEventListener("error", () => {
-      const isOver = opened.readyState === CLOSED;
-      const what = isOver
-        ? "The server refuses this page: open the address that it prints now."
-        : LOST;
-      tellStatus(browser, what, true);
+      const isClosed = opened.readyState === EventSource.CLOSED;
+      const message = isClosed
+        ? "The server rejected the connection. Open the URL that it printed at startup."
+        : DISCONNECTED;
+      showStatus(message, true);
     });
-    for (const [type, listener] of Object.entries(take)) {
-      opened.addEventListener(type, ({ data, lastEventId }) => {
+    for (const [type, listener] of Object.entries(handlers)) {
+      opened.addEventListener(type, ({ data, lastEventId }: MessageEvent<string>) => {
         lastId = lastEventId || lastId;
         listener(data);
       });
     }
   };
-  let isOver = false;
-  const change = (): void => {
+  let isClosed = false;
+  const syncConnection = (): void => {
     source?.close();
-    if (!isOver && !browser.document.hidden) connect();
+    if (!isClosed && !document.hidden) connect();
   };
-  browser.document.addEventListener("visibilitychange", change);
-  change();
+  document.addEventListener("visibilitychange", syncConnection);
+  syncConnection();
   return () => {
-    isOver = true;
+    isClosed = true;
     source?.close();
   };
 }
 
-const LOST = "Disconnected: nothing new comes. Trying again…";
+const DISCONNECTED = "Disconnected. Reconnecting…";

@@ -1,20 +1,20 @@
 /**
- * A canvas that shows a part of the run, and how hands and keys move the view.
+ * Canvas that shows a time range of a run, with pointer and keyboard controls for panning and
+ * zooming.
  *
  * @module
  */
-import type { Browser, PageElement, PageEvent } from "./dom.ts";
-import { type Surface, surface } from "./surface.ts";
-import { moment, ticks, type View } from "./view.ts";
+import { type Surface, createSurface } from "./surface.ts";
+import { formatSeconds, ticks, type View } from "./view.ts";
 
-/** Room for the names of lanes. */
+/** Left margin for lane labels, in pixels. */
 export const LEFT = 76;
-/** Room for the times. */
+/** Top margin for time labels, in pixels. */
 export const TOP = 20;
 
-/** A pointer that moved less than this has clicked. */
+/** Pointer movement below this distance counts as a click rather than a drag. */
 const CLICK_PIXELS = 4;
-/** Of a step of the wheel: three of them about halve the view. */
+/** Wheel sensitivity: three notches roughly halve the visible range. */
 const WHEEL_ZOOM = 0.0022;
 const KEY_PAN = 0.2;
 const KEY_ZOOM = 0.6;
@@ -24,23 +24,23 @@ export interface Sheet extends Surface {
 }
 
 export interface Scene {
-  /** In CSS pixels. Browsers refuse canvases of more than 32,767. */
+  /** Returns the height in CSS pixels. Browsers limit canvases to 32,767 pixels. */
   readonly height: () => number;
   readonly draw: (sheet: Sheet) => void;
   readonly click: (x: number, y: number, sheet: Sheet) => void;
   readonly hover?: (x: number, y: number, sheet: Sheet) => void;
-  /** The next one (1) or the one before (-1) of whatever is shown. */
+  /** Selects the next (1) or previous (-1) item. */
   readonly step: (by: 1 | -1) => void;
 }
 
 /** Draws a scene on a canvas. Returns a function that redraws it, at most once a frame. */
-export function stage(browser: Browser, canvas: PageElement, view: View, scene: Scene): () => void {
-  const { redraw, look } = surface(browser, canvas, scene.height, (blank) =>
+export function createStage(canvas: HTMLCanvasElement, view: View, scene: Scene): () => void {
+  const { redraw, current } = createSurface(canvas, scene.height, (blank) =>
     scene.draw({ ...blank, view }),
   );
   view.onChange(redraw);
   listen(canvas, view, scene, () => {
-    const blank = look();
+    const blank = current();
     return blank && { ...blank, view };
   });
   return redraw;
@@ -50,7 +50,7 @@ export function xOf(atS: number, { width, view }: Sheet): number {
   return LEFT + ((atS - view.fromS) / view.widthS) * (width - LEFT);
 }
 
-/** The faults' shades and the times above; what is drawn later lies over them. */
+/** Draws the background: fault shading, grid lines and time labels. */
 export function drawTimes(
   sheet: Sheet,
   faults: readonly { kind: string; fromS: number; toS: number; what: string }[],
@@ -58,7 +58,7 @@ export function drawTimes(
   const { context, width, height, view, color } = sheet;
   context.font = "11px system-ui, sans-serif";
   context.textBaseline = "middle";
-  // Faults at the same time shine through each other.
+  // Use transparency so that overlapping faults stay visible.
   context.globalAlpha = 0.6;
   for (const { kind, fromS, toS } of faults) {
     if (toS < view.fromS || fromS > view.toS) continue;
@@ -77,19 +77,19 @@ export function drawTimes(
     context.lineTo(x, height);
     const isLast = x > width - 50;
     context.textAlign = isLast ? "right" : "start";
-    context.fillText(`${moment(atS, view.widthS)} s`, isLast ? x - 3 : x + 3, TOP / 2);
+    context.fillText(`${formatSeconds(atS, view.widthS)} s`, isLast ? x - 3 : x + 3, TOP / 2);
   }
   context.textAlign = "start";
   context.stroke();
 }
 
 function listen(
-  canvas: PageElement,
+  canvas: HTMLCanvasElement,
   view: View,
   scene: Scene,
   sheet: () => Sheet | undefined,
 ): void {
-  const shareOf = (x: number): number =>
+  const fractionAt = (x: number): number =>
     Math.max(0, Math.min(1, (x - LEFT) / Math.max(1, canvas.clientWidth - LEFT)));
   let down: { x: number; y: number; last: number } | undefined;
   canvas.addEventListener("pointerdown", ({ offsetX, offsetY, pointerId }) => {
@@ -115,13 +115,13 @@ function listen(
     }
   });
   canvas.addEventListener("pointercancel", () => (down = undefined));
-  // The wheel alone scrolls the page. Two fingers that spread or close on a touchpad come as a wheel with Ctrl.
-  const turned = (event: PageEvent): void => {
+  // Without a modifier, the wheel scrolls the page. Touchpad pinch gestures arrive as Ctrl+wheel.
+  const onWheel = (event: WheelEvent): void => {
     if (!event.ctrlKey && !event.metaKey) return;
     event.preventDefault();
-    view.zoom(Math.exp(event.deltaY * WHEEL_ZOOM), shareOf(event.offsetX));
+    view.zoom(Math.exp(event.deltaY * WHEEL_ZOOM), fractionAt(event.offsetX));
   };
-  canvas.addEventListener("wheel", turned, { passive: false });
+  canvas.addEventListener("wheel", onWheel, { passive: false });
   canvas.addEventListener("keydown", (event) => {
     if (event.ctrlKey || event.metaKey || event.altKey) return;
     const action = KEYS[event.key];

@@ -1,54 +1,56 @@
 /**
- * A canvas that is as sharp as its screen, has the colours of the style sheet, and is drawn at most once a
- * frame.
+ * Canvas wrapper that handles high-DPI scaling, reads theme colors from CSS and redraws at most
+ * once per frame.
  *
  * @module
  */
-import type { Browser, Canvas2d, PageElement } from "./dom.ts";
 
 export interface Surface {
-  readonly context: Canvas2d;
+  readonly context: CanvasRenderingContext2D;
   readonly width: number;
   readonly height: number;
-  /** A colour of the style sheet, such as `ok`. */
+  /** Returns the color of a CSS custom property, such as `ok` for `--ok`. */
   readonly color: (name: string) => string;
 }
 
 export interface Drawing {
-  /** Draws it soon. */
+  /** Schedules a redraw for the next frame. */
   readonly redraw: () => void;
-  /** The canvas as it is; `undefined` where none can be drawn. */
-  readonly look: () => Surface | undefined;
+  /** Returns the current createSurface, or `undefined` if no 2D context is available. */
+  readonly current: () => Surface | undefined;
 }
 
-/** @param height In CSS pixels. Browsers refuse canvases of more than 32,767. */
-export function surface(
-  browser: Browser,
-  canvas: PageElement,
+/**
+ * Attaches `draw` to a canvas and schedules the first frame.
+ *
+ * @param height Returns the height in CSS pixels. Browsers limit canvases to 32,767 pixels.
+ */
+export function createSurface(
+  canvas: HTMLCanvasElement,
   height: () => number,
   draw: (surface: Surface) => void,
 ): Drawing {
-  let asked = false;
+  let isScheduled = false;
   let colors = new Map<string, string>();
   const color = (name: string): string => {
     let found = colors.get(name);
     if (found === undefined) {
-      const style = browser.getComputedStyle(browser.document.documentElement);
+      const style = getComputedStyle(document.documentElement);
       colors.set(name, (found = style.getPropertyValue(`--${name}`).trim()));
     }
     return found;
   };
-  const look = (): Surface | undefined => {
+  const current = (): Surface | undefined => {
     const context = canvas.getContext("2d");
     if (context === null) return undefined;
     return { context, width: canvas.clientWidth, height: height(), color };
   };
-  const perform = (): void => {
-    asked = false;
-    const blank = look();
+  const render = (): void => {
+    isScheduled = false;
+    const blank = current();
     if (blank === undefined) return;
-    const ratio = browser.devicePixelRatio;
-    // A new size also empties the canvas, and costs more than that.
+    const ratio = window.devicePixelRatio;
+    // Resize only when necessary, because resizing is slower than clearing.
     const width = Math.round(blank.width * ratio);
     const pixels = Math.round(blank.height * ratio);
     if (canvas.width !== width) canvas.width = width;
@@ -59,15 +61,15 @@ export function surface(
     draw(blank);
   };
   const redraw = (): void => {
-    if (asked) return;
-    asked = true;
-    browser.requestAnimationFrame(perform);
+    if (isScheduled) return;
+    isScheduled = true;
+    requestAnimationFrame(render);
   };
-  browser.addEventListener("resize", redraw);
-  browser.matchMedia("(prefers-color-scheme: dark)").addEventListener("change", () => {
+  window.addEventListener("resize", redraw);
+  matchMedia("(prefers-color-scheme: dark)").addEventListener("change", () => {
     colors = new Map();
     redraw();
   });
   redraw();
-  return { redraw, look };
+  return { redraw, current };
 }

@@ -1,8 +1,8 @@
 /**
- * The whole run over time: what all robots know, beside what theory expects, with the faults above. Drag in it
- * to move through the run.
+ * Draws the seekable time axis: actual and predicted progress, with faults above.
  *
- * Not uPlot: of all that is here it would draw the grid and two curves, and every report would carry its 50 KB.
+ * A chart library such as uPlot would add 50 KB to every report and replace only the grid and two
+ * curves.
  *
  * @module
  */
@@ -12,15 +12,15 @@ import { LEFT } from "./stage.ts";
 import type { Surface } from "./surface.ts";
 import { ticks } from "./view.ts";
 
-/** Of the lanes of faults. */
+/** Height of a fault lane, in pixels. */
 const LANE = 16;
 const BAR = 5;
-/** Room for the times below. */
+/** Bottom margin for time labels. */
 const BOTTOM = 20;
 const TOP_MARGIN = 8;
-/** Half of the playhead's dot. */
+/** Right margin, wide enough for half of the playhead's dot. */
 const RIGHT = 6;
-/** Of one of them. */
+/** Width of a time label. */
 const TIME_WIDTH = 50;
 
 export interface AxisMoment {
@@ -28,7 +28,7 @@ export interface AxisMoment {
   readonly endS: number;
 }
 
-/** A run, and its name where there are several. */
+/** A run and the label used when comparing several runs. */
 export interface NamedRun {
   readonly name: string;
   readonly run: Run;
@@ -45,13 +45,13 @@ export function drawTimeAxis(runs: readonly NamedRun[], moment: AxisMoment, shee
   const plot = { top: lanes * LANE + TOP_MARGIN, bottom: height - BOTTOM };
   drawTicks(moment, plot, sheet);
   const playheadX = axisX(moment.atS, moment, width);
-  if (first.robots.total > 0) nameLevels(plot, sheet);
+  if (first.robots.total > 0) labelYAxis(plot, sheet);
   if (runs.length === 1) drawExpected(first, moment, plot, sheet);
   for (const { run } of runs) {
     if (run.robots.total > 0) drawShares(run, moment, plot, sheet);
     else drawActivity(run, moment, plot, sheet);
   }
-  // What is still to come is only a hint.
+  // Dim the part after the playhead.
   context.fillStyle = color("paper");
   context.globalAlpha = 0.65;
   context.fillRect(playheadX, plot.top - 4, width - playheadX, plot.bottom - plot.top + 4);
@@ -61,10 +61,10 @@ export function drawTimeAxis(runs: readonly NamedRun[], moment: AxisMoment, shee
   context.beginPath();
   context.arc(playheadX, plot.bottom, 5, 0, 2 * Math.PI);
   context.fill();
-  for (const i of runs.keys()) nameShares(runs, i, moment, plot, sheet);
+  for (const i of runs.keys()) labelCurve(runs, i, moment, plot, sheet);
 }
 
-export function axisX(atS: number, { endS }: AxisMoment, width: number): number {
+function axisX(atS: number, { endS }: AxisMoment, width: number): number {
   return LEFT + (atS / Math.max(endS, 1e-9)) * (width - LEFT - RIGHT);
 }
 
@@ -83,10 +83,10 @@ function drawFaultLanes(
   moment: AxisMoment,
   { context, width, color }: Surface,
 ): number {
-  const cuts = facts.faults.filter(({ kind }) => kind === "cut");
+  const partitions = facts.faults.filter(({ kind }) => kind === "cut");
   const lanes = [
-    { name: "cut", spans: cuts },
-    { name: downName(facts.nodes, outages), spans: outages.filter(({ fromS }) => fromS > 0) },
+    { name: "partition", spans: partitions },
+    { name: outageLabel(facts.nodes, outages), spans: outages.filter(({ fromS }) => fromS > 0) },
   ].filter(({ spans }) => spans.length > 0);
   context.textAlign = "right";
   for (const [lane, { name, spans }] of lanes.entries()) {
@@ -103,8 +103,8 @@ function drawFaultLanes(
   return lanes.length;
 }
 
-/** Who was down, or how many were. */
-function downName(nodes: readonly string[], outages: readonly Outage[]): string {
+/** Returns the label of the outage lane: the robot's name, or a count if several were down. */
+function outageLabel(nodes: readonly string[], outages: readonly Outage[]): string {
   const [one, ...others] = new Set(
     outages.filter(({ fromS }) => fromS > 0).map(({ robot }) => robot),
   );
@@ -131,7 +131,7 @@ function drawTicks(moment: AxisMoment, { top, bottom }: Plot, sheet: Surface): v
   context.textAlign = "start";
 }
 
-function nameLevels(plot: Plot, { context, color }: Surface): void {
+function labelYAxis(plot: Plot, { context, color }: Surface): void {
   context.textAlign = "right";
   context.fillStyle = color("soft");
   for (const share of [0, 0.5, 1]) {
@@ -165,11 +165,11 @@ function drawShares({ robots }: Run, moment: AxisMoment, plot: Plot, sheet: Surf
   let before = heightOf(0, plot);
   let lastX = -Infinity;
   for (const [i, atS] of robots.sharesAtS.entries()) {
-    // What is reported after the end is none of it.
+    // Ignore events reported after the run ended.
     if (atS > moment.endS) break;
     const x = axisX(atS, moment, width);
     const y = heightOf(robots.shares[i]!, plot);
-    // A screen has so many points and no more.
+    // Skip points less than half a pixel apart.
     if (x - lastX >= 0.5) {
       if (i > 0) {
         context.lineTo(lastX, before);
@@ -184,45 +184,47 @@ function drawShares({ robots }: Run, moment: AxisMoment, plot: Plot, sheet: Surf
   context.stroke();
 }
 
-/** Parts of a run in which messages are counted. */
+/** Number of buckets in the message histogram. */
 const BARS = 200;
 
-/** How many messages were sent, where there is nothing to know. */
+/** Draws a histogram of sent messages, for runs that do not track words. */
 function drawActivity({ messages }: Run, moment: AxisMoment, plot: Plot, sheet: Surface): void {
   const { context, width, color } = sheet;
   const sent = messages.activity(moment.endS, BARS);
-  const most = sent.reduce((a, b) => Math.max(a, b), 1);
+  const maxCount = sent.reduce((a, b) => Math.max(a, b), 1);
   const barS = moment.endS / BARS;
   context.fillStyle = color("know");
   for (const [i, count] of sent.entries()) {
     const from = axisX(i * barS, moment, width);
-    const top = heightOf(count / most, plot);
+    const top = heightOf(count / maxCount, plot);
     context.fillRect(from, top, axisX(barS, moment, width) - LEFT - 1, plot.bottom - top);
   }
 }
 
-/** Names stand below each other, each at its curve. */
-const NAMED_SHARE = 0.88;
-const NAMES_APART = 0.2;
+/**
+ * Height of the first curve label, as a fraction of the plot. Further labels are stacked below it.
+ */
+const FIRST_LABEL_LEVEL = 0.88;
+const LABEL_SPACING = 0.2;
 const LETTER_WIDTH = 7;
 
-/** Names a curve, to its left, where no other one is in the way. */
-function nameShares(
+/** Draws a label to the left of a curve, unless the label would cover another curve. */
+function labelCurve(
   runs: readonly NamedRun[],
-  number: number,
+  index: number,
   moment: AxisMoment,
   plot: Plot,
   { context, width, color }: Surface,
 ): void {
-  const { name } = runs[number]!;
-  const share = NAMED_SHARE - number * NAMES_APART;
-  const places = runs.map(({ run: { robots } }) => {
+  const { name } = runs[index]!;
+  const share = FIRST_LABEL_LEVEL - index * LABEL_SPACING;
+  const positions = runs.map(({ run: { robots } }) => {
     const level = robots.shares.findIndex((each) => each >= share);
     return level < 0 ? Infinity : axisX(robots.sharesAtS[level]!, moment, width) - 8;
   });
-  const x = places[number]!;
+  const x = positions[index]!;
   const left = x - name.length * LETTER_WIDTH;
-  if (name === "" || x === Infinity || places.some((each) => each < x && each > left)) return;
+  if (name === "" || x === Infinity || positions.some((each) => each < x && each > left)) return;
   context.fillStyle = color("paper");
   context.fillRect(left, heightOf(share, plot) - 8, x - left, 16);
   context.textAlign = "right";

@@ -1,5 +1,5 @@
 /**
- * Goal: what robots report becomes the run that it was, in whatever order reports come.
+ * Tests that `EventRecording` reconstructs a run regardless of the order in which events arrive.
  */
 import { describe, expect, it } from "vitest";
 
@@ -16,12 +16,12 @@ const [R1, R2] = FACTS.nodes.map(robotId) as [
   ReturnType<typeof robotId>,
 ];
 
-const CUT: Rule = { kind: "partition", groups: [["r1"]] };
+const PARTITION: Rule = { kind: "partition", groups: [["r1"]] };
 const PLANNED: HearsayEvent = {
   kind: "planned",
   robot: "",
   atMs: 900,
-  reason: JSON.stringify({ rules: [CUT] }),
+  reason: JSON.stringify({ rules: [PARTITION] }),
 };
 
 function runOf(events: readonly HearsayEvent[]): Run {
@@ -33,34 +33,34 @@ function runOf(events: readonly HearsayEvent[]): Run {
   return run;
 }
 
-describe("messages", () => {
+describe("EventRecording: messages", () => {
   const sender = new EventBuffer(R1, 1, "host");
   sender.add("sent", 1100, { messageId: "r1-1-1", peer: R2, payload: true });
   sender.add("sent", 1200, { messageId: "r1-1-2", peer: R2 });
-  sender.add("lost", 1200, { messageId: "r1-1-2", peer: R2, reason: describeRule(CUT) });
+  sender.add("lost", 1200, { messageId: "r1-1-2", peer: R2, reason: describeRule(PARTITION) });
   const receiver = new EventBuffer(R2, 1, "host");
   receiver.add("received", 1150, { messageId: "r1-1-1", peer: R1, payload: true });
   const sent = sender.drain();
   const received = receiver.drain();
 
-  it("have their times and their fates, whoever reports first", () => {
+  it("records the same times and outcomes whether the sender or the receiver reports first", () => {
     for (const events of [
       [...sent, ...received],
       [...received, ...sent],
     ]) {
       const { messages } = runOf([PLANNED, ...events]);
-      expect(messages.ways.listed()).toMatchObject([
-        { message: 0, fromS: 0.1, toS: 0.15, fate: "received", isCopy: false },
-        { message: 1, fromS: 0.2, toS: 0.2, fate: "cut" },
+      expect(messages.deliveries.list()).toMatchObject([
+        { message: 0, fromS: 0.1, toS: 0.15, outcome: "received", isCopy: false },
+        { message: 1, fromS: 0.2, toS: 0.2, outcome: "cut" },
       ]);
       expect([messages.typeOf(0), messages.typeOf(1)]).toEqual(["words", "summary"]);
     }
   });
 
-  it("never arrive before they were sent, though two clocks differ", () => {
+  it("clamps the arrival time to the send time when clocks are skewed", () => {
     const early = received.map((event) => ({ ...event, atMs: 1099 }));
     const { messages } = runOf([...sent, ...early]);
-    expect(messages.ways.at(0)).toMatchObject({ fromS: 0.1, toS: 0.1, fate: "received" });
+    expect(messages.deliveries.at(0)).toMatchObject({ fromS: 0.1, toS: 0.1, outcome: "received" });
   });
 });
 
@@ -68,8 +68,8 @@ function at(atMs: number, kind: HearsayEvent["kind"], known?: number): HearsayEv
   return { kind, robot: "r2", atMs, ...(known !== undefined && { known, total: 4 }) };
 }
 
-describe("robots", () => {
-  it("begin, learn, die and come back knowing less", () => {
+describe("EventRecording: robots", () => {
+  it("tracks a robot's condition and word count across a crash and restart", () => {
     const { robots } = runOf([
       at(1100, "started", 1),
       at(1300, "died"),

@@ -1,6 +1,4 @@
-/**
- * Goal: whoever looks at a run sees each cut as long as it lasted, however often its faults were changed.
- */
+/** Tests that `PlanHistory` tracks partition intervals across fault plan changes. */
 import { expect, it } from "vitest";
 
 import { PlanHistory } from "../../../../coordinator/ui/recording/plan_history.ts";
@@ -11,7 +9,7 @@ const STARTED_MS = 1000;
 const LOSS: Rule = { kind: "loss", rate: 0.1 };
 const HALF: Rule = { kind: "partition", groups: [["r1"]] };
 const SHORT: Rule = { kind: "cut", from: ["r1"], to: ["r2"], afterMs: 500, untilMs: 700 };
-/** The plan is another one before it begins. */
+/** Never takes effect, because the plan is replaced before the rule starts. */
 const LATE: Rule = { kind: "partition", groups: [["r2"]], afterMs: 1500 };
 
 function historyOf(
@@ -25,7 +23,7 @@ function historyOf(
   return history;
 }
 
-it("knows when each cut began and ended, and that one goes on in the next plan", () => {
+it("records each partition's interval and extends it when the next plan keeps the rule", () => {
   const history = historyOf([
     [900, [LOSS, SHORT, LATE]],
     [2000, [HALF]],
@@ -33,17 +31,20 @@ it("knows when each cut began and ended, and that one goes on in the next plan",
     [5000, [SHORT]],
     [6000, [HALF]],
   ]);
-  expect(history.cuts).toEqual([
+  expect(history.partitions).toEqual([
     { rule: SHORT, fromMs: 500, toMs: 700 },
     { rule: HALF, fromMs: 1000, toMs: 4000 },
     { rule: HALF, fromMs: 5000, toMs: Infinity },
   ]);
   expect(history.first.rules).toEqual([LOSS, SHORT, LATE]);
   expect(history.last.rules).toEqual([HALF]);
-  expect([HALF, LOSS].map((rule) => history.isCut(describeRule(rule)))).toEqual([true, false]);
+  expect([HALF, LOSS].map((rule) => history.isPartitionReason(describeRule(rule)))).toEqual([
+    true,
+    false,
+  ]);
 });
 
-it("survives what is no plan", () => {
+it("ignores malformed plans", () => {
   const history = historyOf([[900, [HALF]]]);
   for (const reason of ["", "{", "null", '{"rules":[{"kind":"nonsense"}]}'])
     history.apply({ kind: "planned", robot: "", atMs: 2000, reason });

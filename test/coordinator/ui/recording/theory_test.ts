@@ -1,17 +1,15 @@
 /**
- * Goal: the curves that are drawn beside our measurements are the textbook's.
- *
- * Method: the textbook's protocols with dice and nothing else, written here a second time and not
- * from our engine; and figures that are known.
+ * Tests the theoretical predictions against known values and against a Monte Carlo simulation of
+ * the textbook protocols that is independent of the engine.
  *
  * @module
  */
 import { describe, expect, test } from "vitest";
 import {
-  type Chances,
-  classicChances,
+  type TransferProbabilities,
+  classicProbabilities,
   classicPayloads,
-  everyMessageChances,
+  lossyProbabilities,
   leadingRounds,
   spread,
   spreadLossy,
@@ -22,8 +20,14 @@ import { type Random, randomBelow, seededRandom } from "../../../../robots/engin
 
 const RUNS = 60;
 
-/** One rumour among robots that all call in turn and know what was known when the round began. */
-function throwDice(robots: number, { pull, push }: Chances, random: Random): [number, number] {
+/**
+ * Simulates one rumor in synchronous rounds. Returns the rounds and the payload messages per robot.
+ */
+function simulateRumor(
+  robots: number,
+  { pull, push }: TransferProbabilities,
+  random: Random,
+): [number, number] {
   let known = new Set([0]);
   let rounds = 0;
   let useful = 0;
@@ -33,9 +37,9 @@ function throwDice(robots: number, { pull, push }: Chances, random: Random): [nu
       const other = randomBelow(random, robots - 1);
       const j = other < i ? other : other + 1;
       if (known.has(i) === known.has(j)) continue;
-      const chance = known.has(j) ? pull : push;
-      if (chance > 0) useful += 1;
-      if (random() < chance) next.add(i).add(j);
+      const probability = known.has(j) ? pull : push;
+      if (probability > 0) useful += 1;
+      if (random() < probability) next.add(i).add(j);
     }
     known = next;
   }
@@ -46,48 +50,57 @@ function mean(values: readonly number[]): number {
   return values.reduce((a, b) => a + b, 0) / values.length;
 }
 
-function meanOfDice(robots: number, chances: Chances): { rounds: number; useful: number } {
-  const random = seededRandom(`${robots}:${chances.pull}:${chances.push}`);
-  const runs = Array.from({ length: RUNS }, () => throwDice(robots, chances, random));
+function monteCarloMean(
+  robots: number,
+  probabilities: TransferProbabilities,
+): { rounds: number; useful: number } {
+  const random = seededRandom(`${robots}:${probabilities.pull}:${probabilities.push}`);
+  const runs = Array.from({ length: RUNS }, () => simulateRumor(robots, probabilities, random));
   return { rounds: mean(runs.map(([r]) => r)), useful: mean(runs.map(([, u]) => u)) };
 }
 
 describe.each(EXCHANGES)("%s", (exchange) => {
-  test.each([0, 0.3])("takes as many rounds and payloads as dice, loss %f", (loss) => {
-    for (const robots of [100, 1000]) {
-      const chances = classicChances(exchange, loss);
-      const dice = meanOfDice(robots, chances);
-      const course = spread(robots, chances);
-      // The start is left to chance there, and not here: see the comment of spread.
-      expect(Math.abs(dice.rounds - course.rounds), `${robots}`).toBeLessThan(1);
-      expect(course.payloads / dice.useful).toBeCloseTo(1, 1);
-    }
-  });
+  test.each([0, 0.3])(
+    "predicts the Monte Carlo round and payload counts at loss rate %f",
+    (loss) => {
+      for (const robots of [100, 1000]) {
+        const probabilities = classicProbabilities(exchange, loss);
+        const simulated = monteCarloMean(robots, probabilities);
+        const prediction = spread(robots, probabilities);
+        // Allow one round of error, because `spread` ignores variance in the first rounds.
+        expect(Math.abs(simulated.rounds - prediction.rounds), `${robots}`).toBeLessThan(1);
+        expect(prediction.payloads / simulated.useful).toBeCloseTo(1, 1);
+      }
+    },
+  );
 
-  test("knows what our three messages cost when each of them may be lost", () => {
+  test("matches the vector simulator when any message of an exchange can be dropped", () => {
     for (const loss of [0.1, 0.3]) {
       const runs = Array.from({ length: 40 }, (_, i) =>
         simulateVector({ robots: 1000, words: 1, exchange, loss, seed: String(i) }),
       );
-      const course = spreadLossy(1000, exchange, loss);
+      const prediction = spreadLossy(1000, exchange, loss);
       const rounds = mean(runs.map((run) => run.rounds!));
       const payloads = mean(runs.map((run) => run.payloads / 1000));
-      expect(Math.abs(rounds / course.rounds - 1), `loss ${loss}`).toBeLessThan(0.06);
-      expect(Math.abs(payloads / course.payloads - 1), `loss ${loss}`).toBeLessThan(0.01);
+      expect(Math.abs(rounds / prediction.rounds - 1), `loss ${loss}`).toBeLessThan(0.06);
+      expect(Math.abs(payloads / prediction.payloads - 1), `loss ${loss}`).toBeLessThan(0.01);
     }
   });
 
   test("differs from the leading terms by a constant", () => {
-    for (const chances of [classicChances(exchange, 0), everyMessageChances(exchange, 0.3)]) {
+    for (const probabilities of [
+      classicProbabilities(exchange, 0),
+      lossyProbabilities(exchange, 0.3),
+    ]) {
       const gaps = [1e3, 1e4, 1e5, 1e6].map(
-        (robots) => spread(robots, chances).rounds - leadingRounds(robots, chances),
+        (robots) => spread(robots, probabilities).rounds - leadingRounds(robots, probabilities),
       );
       expect(Math.max(...gaps) - Math.min(...gaps)).toBeLessThan(0.8);
       expect(Math.max(...gaps.map(Math.abs))).toBeLessThan(2.7);
     }
   });
 
-  test("needs more rounds with every loss, and reaches everybody in the end", () => {
+  test("needs more rounds as loss increases but still informs every robot", () => {
     let before = 0;
     for (const loss of [0, 0.1, 0.3, 0.6, 0.9]) {
       const { rounds, informed } = spreadLossy(500, exchange, loss);
@@ -100,32 +113,32 @@ describe.each(EXCHANGES)("%s", (exchange) => {
 });
 
 function millionRounds(exchange: Exchange, loss: number): number {
-  return spread(1e6, classicChances(exchange, loss)).rounds;
+  return spread(1e6, classicProbabilities(exchange, loss)).rounds;
 }
 
-test("knows the classics for a million robots", () => {
-  // Medians of simulations of others: 34, 24, 16; with a loss of 0.3: 47, 39, 25.
+test("matches reference round counts for a million robots", () => {
+  // Medians from independent simulations: 34, 24, 16; at loss rate 0.3: 47, 39, 25.
   expect(millionRounds("push", 0)).toBeCloseTo(34.9, 1);
   expect(millionRounds("pull", 0)).toBeCloseTo(24.1, 1);
   expect(millionRounds("push-pull", 0)).toBeCloseTo(16, 1);
   expect(millionRounds("push", 0.3)).toBeCloseTo(47.2, 1);
   expect(millionRounds("pull", 0.3)).toBeCloseTo(38.9, 1);
   expect(millionRounds("push-pull", 0.3)).toBeCloseTo(24.2, 1);
-  expect(leadingRounds(1e6, classicChances("push", 0))).toBeCloseTo(33.75, 2);
+  expect(leadingRounds(1e6, classicProbabilities("push", 0))).toBeCloseTo(33.75, 2);
 });
 
-test("knows what classic push and push-pull pay: a rumour is sent again and again", () => {
-  // Medians of simulations of others: 14.0, 1.0, 4.3.
+test("matches reference message counts for the textbook protocols", () => {
+  // Medians from independent simulations: 14.0, 1.0, 4.3.
   expect(Math.abs(classicPayloads(1e6, "push", 0) - 14)).toBeLessThan(1);
   expect(classicPayloads(1e6, "pull", 0)).toBeCloseTo(1, 3);
   expect(Math.abs(classicPayloads(1e6, "push-pull", 0) - 4.3)).toBeLessThan(0.5);
 });
 
-test("a pull sends one message with the rumour for each robot, and 1 / (1 - loss) of them with loss", () => {
-  expect(spread(1000, classicChances("pull", 0)).payloads).toBeCloseTo(0.999, 6);
+test("predicts 1 / (1 - loss) payload messages per robot for pull", () => {
+  expect(spread(1000, classicProbabilities("pull", 0)).payloads).toBeCloseTo(0.999, 6);
   expect(spreadLossy(1000, "pull", 0.3).payloads).toBeCloseTo(0.999 / 0.7, 6);
 });
 
-test("refuses chances with which nobody learns", () => {
+test("throws RangeError when both transfer probabilities are zero", () => {
   expect(() => spread(10, { pull: 0, push: 0 })).toThrow(RangeError);
 });

@@ -1,6 +1,4 @@
-/**
- * Goal: a hidden cursor comes back, whatever ends the process.
- */
+/** Tests that a hidden cursor is restored on exit and on signals. */
 import { EventEmitter } from "node:events";
 import { expect, test } from "vitest";
 import { Cursor } from "../../../../coordinator/ui/terminal/cursor.ts";
@@ -29,7 +27,7 @@ function setUp() {
   return { writes, signals, cursor, seen };
 }
 
-test("hide() and show() write once and leave no listener", () => {
+test("hide() and show() are idempotent and leak no listeners", () => {
   const { writes, signals, cursor } = setUp();
   cursor.show();
   cursor.hide();
@@ -47,7 +45,7 @@ test("shows the cursor when the process exits", () => {
   expect(writes).toEqual([HIDE, SHOW]);
 });
 
-test("shows the cursor while the process is in the background", () => {
+test("shows the cursor while the process is suspended", () => {
   const { writes, signals, cursor, seen } = setUp();
   cursor.hide();
   signals.emit("SIGTSTP");
@@ -58,7 +56,7 @@ test("shows the cursor while the process is in the background", () => {
   expect(seen.moved).toBe(2);
 });
 
-test("shows the cursor before it lets SIGQUIT have its way", () => {
+test("shows the cursor before re-raising SIGQUIT", () => {
   const { writes, signals, cursor } = setUp();
   cursor.hide();
   signals.emit("SIGQUIT");

@@ -1,6 +1,4 @@
-/**
- * Goal: bars and sparklines tell the truth in every cell.
- */
+/** Tests the rendering of progress bars and sparklines. */
 import { describe, expect, test } from "vitest";
 import { ASCII, bar, sparkline, UNICODE } from "../../../../coordinator/ui/terminal/glyphs.ts";
 
@@ -14,30 +12,30 @@ describe("bar", () => {
     [1, "████"],
     [7, "████"],
     [-1, "░░░░"],
-  ])("of %d in Unicode is %s", (fraction, drawn) => {
+  ])("renders fraction %d as %s", (fraction, drawn) => {
     const { filled, left } = bar(fraction, 4, UNICODE);
     expect(filled + left).toBe(drawn);
   });
 
-  test("in ASCII is full only when all is known", () => {
+  test("rounds down so that an incomplete ASCII bar is never full", () => {
     expect(bar(0.999, 10, ASCII)).toEqual({ filled: "#########", left: "-" });
     expect(bar(0.3, 10, ASCII)).toEqual({ filled: "###", left: "-------" });
   });
 });
 
 describe("sparkline", () => {
-  test("is as long as there are samples", () => {
+  test("renders one character per sample", () => {
     expect(sparkline([0, 0.5, 1], 10, UNICODE)).toBe("▁▄█");
     expect(sparkline([], 10, UNICODE)).toBe("");
   });
 
-  test("ends with the newest sample when there are more than columns", () => {
+  test("keeps the newest sample when downsampling", () => {
     const rising = Array.from({ length: 101 }, (_, i) => i / 100);
     expect(sparkline(rising, 8, UNICODE)).toBe("▁▂▃▄▅▆▇█");
     expect(sparkline([...rising, 0], 8, UNICODE)).toMatch(/▁$/);
   });
 
-  test("in ASCII uses what every terminal has", () => {
+  test("renders with the ASCII glyph set", () => {
     expect(sparkline([0, 0.5, 1], 3, ASCII)).toBe("_=#");
   });
 });

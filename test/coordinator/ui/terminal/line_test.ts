@@ -1,6 +1,4 @@
-/**
- * Goal: lines of styled pieces are cut, joined and wrapped by the columns that they take.
- */
+/** Tests truncating, justifying and wrapping styled lines by display width. */
 import { describe, expect, test } from "vitest";
 import {
   clipLine,
@@ -26,16 +24,16 @@ describe("clipLine", () => {
     [3, "ab…"],
     [1, "…"],
     [0, ""],
-  ])("to %i columns gives %j", (columns, clipped) => {
+  ])("truncates to %i columns as %j", (columns, clipped) => {
     expect(text(clipLine(line, columns, "…"))).toBe(clipped);
   });
 
-  test("keeps styles", () => {
+  test("preserves span styles when truncating", () => {
     expect(clipLine(line, 5, "…")).toEqual([span("abc", "red"), span("d…", "bold")]);
   });
 });
 
-test("justify() puts the right part at the edge, or two columns away", () => {
+test("justify() right-aligns the second part with a gap of at least two columns", () => {
   expect(text(justify([span("left")], [span("right")], 12))).toBe("left   right");
   expect(text(justify([span("left")], [span("right")], 3))).toBe("left  right");
 });
@@ -46,7 +44,7 @@ test("wrapItems() breaks between items only", () => {
   expect(wrapItems(items, 1, ", ").map(text)).toEqual(["one", "two", "three"]);
 });
 
-test("renderLine() styles pieces only where there are colours", () => {
+test("renderLine() applies styles only when color is enabled", () => {
   const line = [span("a", "red"), span("b")];
   expect(renderLine(line, true)).toBe("\u001b[31ma\u001b[39mb");
   expect(renderLine(line, false)).toBe("ab");

@@ -10,18 +10,18 @@ import {
 } from "../../../../coordinator/ui/terminal/printable.ts";
 
 describe("printable()", () => {
-  test("leaves no character that a terminal would obey or hide", () => {
+  test("escapes control and invisible characters", () => {
     expect(printable("a\u001b[31mb\nc\u0085d\u202ee\u2028f\u200bg")).toBe(
       String.raw`a\u{1b}[31mb\u{a}c\u{85}d\u{202e}e\u{2028}f\u{200b}g`,
     );
   });
 
-  test("leaves letters of any script alone", () => {
+  test("preserves non-ASCII letters and emoji", () => {
     expect(printable("grün Привет 秘密 🤖")).toBe("grün Привет 秘密 🤖");
   });
 });
 
-test("quotePrintable() escapes as JSON does, and what JSON leaves", () => {
+test("quotePrintable() applies JSON escapes and also escapes C1 control characters", () => {
   expect(quotePrintable('say "hi"\n\u009b')).toBe(String.raw`"say \"hi\"\n\u{9b}"`);
 });
 
@@ -32,7 +32,7 @@ describe("showValue()", () => {
     expect(showValue(textOrHex(new Uint8Array()))).toBe('""');
   });
 
-  test("cuts what is long", () => {
+  test("truncates long values and reports their length", () => {
     expect(showValue({ text: "abcdef" }, 3)).toBe('"abc"… (6 characters)');
   });
 });
@@ -46,7 +46,7 @@ describe("hexdump()", () => {
     ]);
   });
 
-  test("says how much it leaves out", () => {
+  test("reports the number of omitted bytes", () => {
     const lines = hexdump(new Uint8Array(100), 32);
     expect(lines).toHaveLength(3);
     expect(lines[2]).toBe("… 68 more bytes");
@@ -54,12 +54,12 @@ describe("hexdump()", () => {
 });
 
 describe("ranges()", () => {
-  test("joins neighbours", () => {
+  test("merges consecutive indexes", () => {
     expect(ranges([0, 1, 2, 4, 7, 8])).toBe("0-2,4,7-8");
     expect(ranges([])).toBe("");
   });
 
-  test("ends with an ellipsis when there are too many", () => {
+  test("ends with an ellipsis when the range limit is exceeded", () => {
     expect(ranges([0, 2, 4, 6], 3)).toBe("0,2,4,…");
     expect(ranges([0, 2, 4, 5, 6], 3)).toBe("0,2,4-6");
   });

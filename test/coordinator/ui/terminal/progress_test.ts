@@ -5,9 +5,9 @@ import { ASCII, UNICODE } from "../../../../coordinator/ui/terminal/glyphs.ts";
 import {
   durationText,
   progressLine,
-  progressOn,
+  createProgressView,
 } from "../../../../coordinator/ui/terminal/progress.ts";
-import { Screen } from "../../../support/screen.ts";
+import { Screen } from "../../../../tools/screen.ts";
 
 const PROGRESS = { done: 1500, total: 60_000, elapsedMs: 1000, noun: "seed" };
 
@@ -39,8 +39,8 @@ function setUp(columns = 100) {
   return { screen, stream, signals, output: () => output };
 }
 
-describe("the line", () => {
-  test("has a bar, the count, the rate and the time that remains", () => {
+describe("progressLine", () => {
+  test("shows a bar, the count, the rate and the remaining time", () => {
     expect(textOf(PROGRESS)).toBe(
       " ▌░░░░░░░░░░░░░░░░░░░░░░░ 1,500 of 60,000 seeds · 1,500 seeds/s · 39 s left",
     );
@@ -49,7 +49,7 @@ describe("the line", () => {
     );
   });
 
-  test("says no rate before there is one, and no rest at the end", () => {
+  test("omits the rate at the start and the remaining time at the end", () => {
     expect(textOf({ ...PROGRESS, elapsedMs: 100 })).toMatch(/ 1,500 of 60,000 seeds$/);
     expect(textOf({ ...PROGRESS, done: 0 })).toMatch(/ 0 of 60,000 seeds$/);
     expect(textOf({ ...PROGRESS, done: 3, total: 3 })).toMatch(/█ 3 of 3 seeds · 3.0 seeds\/s$/);
@@ -62,14 +62,14 @@ test.for([
   [60, "1 min 0 s"],
   [3599, "59 min 59 s"],
   [7800, "2 h 10 min"],
-] as const)("%d s are %s", ([seconds, text]) => {
+] as const)("durationText() formats %d seconds as %s", ([seconds, text]) => {
   expect(durationText(seconds)).toBe(text);
 });
 
-describe("on a terminal", () => {
-  test("is drawn over in place and taken away, and the cursor comes back", () => {
+describe("createProgressView", () => {
+  test("redraws in place, then erases the bar and restores the cursor on close", () => {
     const { screen, stream, signals, output } = setUp();
-    const view = progressOn(stream, ENV, signals);
+    const view = createProgressView(stream, ENV, signals);
     view.show(PROGRESS);
     view.show({ ...PROGRESS, done: 3000 });
     expect(screen.lines.filter((line) => line !== "")).toEqual([
@@ -84,9 +84,9 @@ describe("on a terminal", () => {
     expect(output().replace(before, "")).not.toContain("\u001b[?25h");
   });
 
-  test("never wraps", () => {
+  test("truncates the line on a narrow terminal", () => {
     const { screen, stream, signals } = setUp(40);
-    progressOn(stream, ENV, signals).show(PROGRESS);
+    createProgressView(stream, ENV, signals).show(PROGRESS);
     const [line, ...more] = screen.lines.filter((each) => each !== "");
     expect(line).toMatch(/^ ▌░+ 1,500.*…$/);
     expect(more).toEqual([]);
@@ -97,10 +97,10 @@ test.for([
   [{ isTTY: false }, ENV],
   [{}, { ...ENV, CI: "1" }],
   [{}, { ...ENV, TERM: "dumb" }],
-] as const)("elsewhere (%j, %j) it writes nothing", ([stream, env]) => {
-  const made = setUp();
-  const view = progressOn({ ...made.stream, ...stream }, env, made.signals);
+] as const)("writes no progress to a non-interactive stream (%j, %j)", ([stream, env]) => {
+  const fixture = setUp();
+  const view = createProgressView({ ...fixture.stream, ...stream }, env, fixture.signals);
   view.show(PROGRESS);
   view.close();
-  expect(made.output()).toBe("");
+  expect(fixture.output()).toBe("");
 });

@@ -10,7 +10,7 @@ const ROWS = [
   ["r10", "1024", "b"],
 ];
 
-/** A stream that says of itself that it is a terminal with colours. */
+/** Fake color terminal. */
 const terminal = Object.assign(new PassThrough(), {
   isTTY: true,
   getColorDepth: () => WriteStream.prototype.getColorDepth.call(process.stdout),
@@ -22,7 +22,7 @@ beforeEach(() => {
   vi.stubEnv("TERM", "xterm-256color");
 });
 
-test("table() aligns columns, numbers to the right", () => {
+test("table() pads columns and right-aligns numbers", () => {
   expect(table(COLUMNS, ROWS, new PassThrough())).toEqual([
     "robot  backlog  host",
     "r1           7  a",
@@ -30,13 +30,13 @@ test("table() aligns columns, numbers to the right", () => {
   ]);
 });
 
-test("table() is as wide with colours as without", () => {
+test("table() ignores color codes when computing widths", () => {
   const lines = table(COLUMNS, ROWS, terminal);
   expect(lines[1]).toBe("\u001b[31mr1\u001b[39m           7  a");
   expect(lines[2]).toBe("r10       1024  b");
 });
 
-test("styled() has colours only on a terminal, and not against NO_COLOR", () => {
+test("styled() applies color only on a terminal without NO_COLOR", () => {
   expect(styled("red", "x", terminal)).toBe("\u001b[31mx\u001b[39m");
   expect(styled("red", "x", new PassThrough())).toBe("x");
   vi.stubEnv("NO_COLOR", "1");

@@ -1,6 +1,4 @@
-/**
- * Goal: pictures, colours and Unicode only where there is a terminal that has them.
- */
+/** Tests the detection of redraw, color and Unicode support. */
 import { describe, expect, test } from "vitest";
 import { ASCII, UNICODE } from "../../../../coordinator/ui/terminal/glyphs.ts";
 import { canRedraw, glyphsOf, hasColor } from "../../../../coordinator/ui/terminal/terminal.ts";
@@ -16,23 +14,23 @@ describe("canRedraw", () => {
     [{ TERM: "xterm", CI: "1" }, false],
     [{ TERM: "xterm", CI: "false" }, true],
     [{ TERM: "xterm", CI: "" }, true],
-  ])("with %j is %s", (env, expected) => {
+  ])("with environment %j returns %s", (env, expected) => {
     expect(canRedraw(terminal, env)).toBe(expected);
   });
 
-  test("is false for a pipe", () => {
+  test("returns false for a pipe", () => {
     expect(canRedraw({}, { TERM: "xterm" })).toBe(false);
   });
 });
 
 describe("hasColor", () => {
-  test("is true on a terminal, unless NO_COLOR is set to something", () => {
+  test("returns true on a terminal unless NO_COLOR is non-empty", () => {
     expect(hasColor(terminal, {})).toBe(true);
     expect(hasColor(terminal, { NO_COLOR: "" })).toBe(true);
     expect(hasColor(terminal, { NO_COLOR: "1" })).toBe(false);
   });
 
-  test("is false for a pipe and for a terminal without colours", () => {
+  test("returns false for a pipe or a monochrome terminal", () => {
     expect(hasColor({}, {})).toBe(false);
     expect(hasColor({ isTTY: true, hasColors: () => false }, {})).toBe(false);
   });
@@ -47,6 +45,6 @@ test.each<[NodeJS.ProcessEnv, typeof UNICODE]>([
   [{ LANG: "de_DE.ISO-8859-1" }, ASCII],
   [{}, ASCII],
   [{ WT_SESSION: "x" }, UNICODE],
-])("glyphsOf(%j)", (env, glyphs) => {
+])("glyphsOf() selects the glyph set for environment %j", (env, glyphs) => {
   expect(glyphsOf(env)).toBe(glyphs);
 });

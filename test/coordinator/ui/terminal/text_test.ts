@@ -1,6 +1,4 @@
-/**
- * Goal: what is measured is what a terminal shows, and nothing from outside can move its cursor.
- */
+/** Tests display width, truncation and removal of control characters. */
 import { describe, expect, test } from "vitest";
 import {
   clipText,
@@ -23,25 +21,25 @@ test.each<[string, number]>([
 });
 
 describe("clipText", () => {
-  test("leaves what fits alone", () => {
+  test("returns text unchanged if it fits", () => {
     expect(clipText("robot", 5, "…")).toBe("robot");
   });
 
-  test("puts the ellipsis into the last column", () => {
+  test("ends truncated text with an ellipsis", () => {
     expect(clipText("robots", 5, "…")).toBe("robo…");
   });
 
-  test("never cuts a wide character in two", () => {
+  test("never splits a wide character", () => {
     expect(clipText("日本語", 4, "…")).toBe("日…");
     expect(clipText("日本語", 5, "…")).toBe("日本…");
   });
 
-  test("gives nothing when there is no room", () => {
+  test("returns an empty string for zero columns", () => {
     expect(clipText("robot", 0, "…")).toBe("");
   });
 });
 
-test("plainText() takes out what a terminal would obey", () => {
+test("plainText() strips escape sequences and control characters", () => {
   expect(plainText("a\u001b[2Jb\u001b]0;title\u0007c\r\nd\u0000e\u200bf\u2028g")).toBe("abcdefg");
 });
 

@@ -1,6 +1,4 @@
-/**
- * Goal: whoever watches is told everything once, also after a lost connection, and nobody else is.
- */
+/** Tests the live server's event replay, metrics, commands and access control. */
 import { request } from "node:http";
 import { afterEach, describe, expect, it } from "vitest";
 
@@ -25,34 +23,37 @@ async function serve(
   feed: LiveFeed,
   live = runOn(feed),
   host = "127.0.0.1",
-  obey?: (order: unknown) => Promise<void>,
+  execute?: (command: unknown) => Promise<void>,
 ): Promise<string> {
-  const server = await serveRun({ feed, live, shows: {}, port: 0, host, obey });
+  const server = await serveRun({ feed, live, shows: {}, port: 0, host, execute });
   servers.push(server);
   return server.url;
 }
 
-/** Reads server-sent events until there are so many. */
+/** Reads server-sent events until `count` test events have arrived. */
 async function listen(url: string, count: number, lastId?: string): Promise<string[]> {
-  const leave = new AbortController();
+  const controller = new AbortController();
   const headers = lastId === undefined ? {} : { "Last-Event-ID": lastId };
   const { search } = new URL(url);
-  const { body } = await fetch(new URL(`events${search}`, url), { headers, signal: leave.signal });
+  const { body } = await fetch(new URL(`events${search}`, url), {
+    headers,
+    signal: controller.signal,
+  });
   let text = "";
   for await (const chunk of body!.pipeThrough(new TextDecoderStream())) {
     text += chunk;
-    if (text.split("event: said").length > count) break;
+    if (text.split("event: sample").length > count) break;
   }
-  leave.abort();
-  return text.split("\n\n").filter((part) => part.includes("event: said"));
+  controller.abort();
+  return text.split("\n\n").filter((part) => part.includes("event: sample"));
 }
 
-/** As if this name had led there. */
+/** Returns the status code of a request with the given Host header. */
 function statusFor(url: string, host: string): Promise<number | undefined> {
   return new Promise((resolve) => {
-    request(url, { headers: { Host: host } }, (answer) => {
-      answer.resume();
-      resolve(answer.statusCode);
+    request(url, { headers: { Host: host } }, (response) => {
+      response.resume();
+      resolve(response.statusCode);
     }).end();
   });
 }
@@ -65,33 +66,33 @@ function dataOf(event: string): unknown {
   return JSON.parse(/^data: (.*)$/m.exec(event)![1]!);
 }
 
-describe("events", () => {
-  it("come to those who are late, and go on for those who come back", async () => {
+describe("LiveFeed", () => {
+  it("replays history to new clients and resumes after the last event ID", async () => {
     const feed = new LiveFeed();
     const url = await serve(feed);
-    for (const value of [1, 2, 3]) feed.say("said", value);
+    for (const value of [1, 2, 3]) feed.publish("sample", value);
     const first = await listen(url, 3);
     expect(first.map(dataOf)).toEqual([1, 2, 3]);
     const [, id] = /^id: (.*)$/m.exec(first[1]!)!;
-    feed.say("said", 4);
+    feed.publish("sample", 4);
     expect((await listen(url, 2, id)).map(dataOf)).toEqual([3, 4]);
     expect((await listen(`${url}?last=${id}`, 2)).map(dataOf)).toEqual([3, 4]);
-    // What another process has numbered says nothing.
-    expect((await listen(url, 4, "abc-1")).map(dataOf)).toEqual([1, 2, 3, 4]);
-    feed.forget();
-    feed.say("said", 5);
+    // An event ID from another server process triggers a full replay.
+    expect((await listen(url, 4, "abc:1")).map(dataOf)).toEqual([1, 2, 3, 4]);
+    feed.clearHistory();
+    feed.publish("sample", 5);
     expect((await listen(url, 1, id)).map(dataOf)).toEqual([5]);
     await eventually(() => feed.listeners === 0);
   });
 });
 
-describe("the server", () => {
-  it("has figures for Prometheus, each with its type", async () => {
+describe("live server", () => {
+  it("serves Prometheus metrics with a TYPE line for each", async () => {
     const feed = new LiveFeed();
     const startedAtMs = monotonicNowMs();
     const run = runOn(feed, startedAtMs);
-    run.heard({ kind: "sent", robot: "r1", count: 7, atMs: startedAtMs });
-    run.heard({ kind: "converged", robot: "r1", known: 3, total: 3, atMs: startedAtMs });
+    run.onEvent({ kind: "sent", robot: "r1", count: 7, atMs: startedAtMs });
+    run.onEvent({ kind: "converged", robot: "r1", known: 3, total: 3, atMs: startedAtMs });
     const url = await serve(feed, run);
     const text = await (await fetch(new URL("metrics", url))).text();
     run.end("over");
@@ -106,36 +107,40 @@ describe("the server", () => {
       expect(text).toMatch(new RegExp(`^# TYPE ${name} (gauge|counter)$`, "m"));
   });
 
-  it("refuses pages of other sites, and writes", async () => {
+  it("rejects POST requests and unknown Host headers by default", async () => {
     const url = await serve(new LiveFeed());
     expect((await fetch(url)).status).toBe(200);
     expect((await fetch(url, { method: "POST" })).status).toBe(405);
-    expect((await fetch(new URL("orders", url), { method: "POST" })).status).toBe(403);
+    expect((await fetch(new URL("commands", url), { method: "POST" })).status).toBe(403);
     expect(await statusFor(url, "evil.example")).toBe(403);
   });
 
-  it("takes orders where it may, and no forms of other sites", async () => {
-    const orders: unknown[] = [];
-    const obey = async (order: unknown): Promise<void> => {
-      if (order === "nonsense") throw new UserError("cannot do this");
-      orders.push(order);
+  it("accepts commands when enabled and rejects cross-site forms", async () => {
+    const commands: unknown[] = [];
+    const execute = async (command: unknown): Promise<void> => {
+      if (command === "nonsense") throw new UserError("invalid command");
+      commands.push(command);
     };
     const feed = new LiveFeed();
-    const url = new URL("orders", await serve(feed, runOn(feed), "127.0.0.1", obey));
-    const order = async (body: string, type = "application/json"): Promise<[number, string]> => {
-      const answer = await fetch(url, { method: "POST", body, headers: { "Content-Type": type } });
-      return [answer.status, await answer.text()];
+    const url = new URL("commands", await serve(feed, runOn(feed), "127.0.0.1", execute));
+    const post = async (body: string, type = "application/json"): Promise<[number, string]> => {
+      const response = await fetch(url, {
+        method: "POST",
+        body,
+        headers: { "Content-Type": type },
+      });
+      return [response.status, await response.text()];
     };
-    expect(await order('{"kind":"cut"}')).toEqual([204, ""]);
-    expect(await order('"nonsense"')).toEqual([400, "cannot do this"]);
-    expect((await order("no JSON"))[0]).toBe(400);
-    expect(await order('{"kind":"heal"}', "application/json; charset=utf-8")).toEqual([204, ""]);
-    expect((await order('{"kind":"cut"}', "text/plain"))[0]).toBe(415);
-    expect((await order(`"${"x".repeat(20_000)}"`))[0]).toBe(413);
-    expect(orders).toEqual([{ kind: "cut" }, { kind: "heal" }]);
+    expect(await post('{"kind":"cut"}')).toEqual([204, ""]);
+    expect(await post('"nonsense"')).toEqual([400, "invalid command"]);
+    expect((await post("no JSON"))[0]).toBe(400);
+    expect(await post('{"kind":"heal"}', "application/json; charset=utf-8")).toEqual([204, ""]);
+    expect((await post('{"kind":"cut"}', "text/plain"))[0]).toBe(415);
+    expect((await post(`"${"x".repeat(20_000)}"`))[0]).toBe(413);
+    expect(commands).toEqual([{ kind: "cut" }, { kind: "heal" }]);
   });
 
-  it("wants a token where others can reach it", async () => {
+  it("requires a token when bound to a non-loopback address", async () => {
     const url = new URL(await serve(new LiveFeed(), undefined, "0.0.0.0"));
     url.hostname = "127.0.0.1";
     expect((await fetch(url)).status).toBe(200);

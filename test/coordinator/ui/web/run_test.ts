@@ -1,13 +1,11 @@
-/**
- * Goal: the player can show any moment of a run, whatever came before, exactly as it was recorded.
- */
+/** Tests the player's run model and the layout of the diagram and ring. */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 import { BlockWriter } from "../../../../coordinator/ui/web/block_writer.ts";
 import { CONDITIONS } from "../../../../coordinator/ui/web/client/robots.ts";
 import { diagramHeight } from "../../../../coordinator/ui/web/client/diagram.ts";
-import { dividedSeats, seatsOf } from "../../../../coordinator/ui/web/client/ring_seats.ts";
+import { separateGroups, layOutRing } from "../../../../coordinator/ui/web/client/ring_layout.ts";
 import { carriesWords, Run } from "../../../../coordinator/ui/web/client/run.ts";
 
 const FACTS = {
@@ -22,8 +20,8 @@ function body(): string {
   return '{"type":"words"}';
 }
 
-describe("a run", () => {
-  it("says what each robot was and knew at any moment", () => {
+describe("Run", () => {
+  it("returns each robot's condition and word count at any time", () => {
     const change = fc.record({
       stepUs: fc.nat(100_000),
       robot: fc.nat(2),
@@ -31,18 +29,18 @@ describe("a run", () => {
       known: fc.nat(4),
     });
     fc.assert(
-      fc.property(fc.array(change), fc.nat(1_000_000), (changes, askedUs) => {
+      fc.property(fc.array(change), fc.nat(1_000_000), (changes, queryUs) => {
         const writer = new BlockWriter();
         const expected = FACTS.nodes.map(() => ({ condition: "absent", known: 0 }));
         let atUs = 0;
         for (const { stepUs, robot, condition, known } of changes) {
           atUs += stepUs;
           writer.robot(atUs, robot, condition, known);
-          if (atUs <= askedUs) expected[robot] = { condition, known };
+          if (atUs <= queryUs) expected[robot] = { condition, known };
         }
         const run = new Run(FACTS);
         run.add(writer.take());
-        const atS = askedUs / 1e6;
+        const atS = queryUs / 1e6;
         expect(FACTS.nodes.map((_, robot) => run.robots.at(robot, atS))).toEqual(expected);
         const sum = expected.reduce((total, { known }) => total + known, 0);
         expect(run.robots.shareAt(atS)).toBeCloseTo(sum / 12);
@@ -51,7 +49,7 @@ describe("a run", () => {
     );
   });
 
-  it("finds the messages that are under way, over many blocks", () => {
+  it("finds in-flight messages across block boundaries", () => {
     const run = new Run(FACTS);
     const writer = new BlockWriter();
     const count = 3000;
@@ -63,24 +61,24 @@ describe("a run", () => {
     }
     run.add(writer.take());
     run.messages.end(10);
-    expect(run.messages.ways.count).toBe(count);
-    const under = run.messages.ways.listed(2, 2).map(({ message }) => message);
-    expect(under).toEqual([1995, 1996, 1997, 1998, 1999, 2000]);
-    expect(run.placesOf(0)).toEqual([0, 2]);
+    expect(run.messages.deliveries.count).toBe(count);
+    const inFlight = run.messages.deliveries.list(2, 2).map(({ message }) => message);
+    expect(inFlight).toEqual([1995, 1996, 1997, 1998, 1999, 2000]);
+    expect(run.slotsOf(0)).toEqual([0, 2]);
     expect(carriesWords(run, 0)).toBe(true);
   });
 });
 
-describe("the message diagram", () => {
-  it.each([1, 10, 101, 1000])("is not higher than a screen with %i robots", (count) => {
+describe("diagramHeight", () => {
+  it.each([1, 10, 101, 1000])("stays below 700 pixels with %i robots", (count) => {
     const names = Array.from({ length: count }, (_, i) => `r${i + 1}`);
     expect(diagramHeight({ names, of: [] })).toBeLessThan(700);
   });
 });
 
-describe("the ring", () => {
-  it.each([1, 2, 10, 40, 100, 333, 1000])("has room for %i robots beside each other", (count) => {
-    const { x, y, radius } = seatsOf(count, 600);
+describe("ring layout", () => {
+  it.each([1, 2, 10, 40, 100, 333, 1000])("fits %i robots without overlap", (count) => {
+    const { x, y, radius } = layOutRing(count, 600);
     const positions = Array.from(x, (each, i) => [each, y[i]!] as const);
     const nearest = positions.map(([x1, y1], i) =>
       Math.min(...positions.map(([x2, y2], j) => (i === j ? 600 : Math.hypot(x1 - x2, y1 - y2)))),
@@ -91,21 +89,21 @@ describe("the ring", () => {
     );
   });
 
-  it("comes apart where a cut divides it, and stays whole where groups are mixed", () => {
-    const seats = seatsOf(100, 600);
-    const halves = dividedSeats(
-      seats,
-      [...seats.x.keys()].map((i) => (i < 50 ? 0 : 1)),
+  it("separates contiguous partition groups but not interleaved groups", () => {
+    const layout = layOutRing(100, 600);
+    const halves = separateGroups(
+      layout,
+      [...layout.x.keys()].map((i) => (i < 50 ? 0 : 1)),
       40,
     );
     expect(Math.min(...halves.x.slice(0, 50))).toBeGreaterThan(
       Math.max(...halves.x.slice(50)) + 30,
     );
-    const mixed = dividedSeats(
-      seats,
-      [...seats.x.keys()].map((i) => i % 2),
+    const mixed = separateGroups(
+      layout,
+      [...layout.x.keys()].map((i) => i % 2),
       40,
     );
-    expect(Math.max(...mixed.x.map((x, i) => Math.abs(x - seats.x[i]!)))).toBeLessThan(3);
+    expect(Math.max(...mixed.x.map((x, i) => Math.abs(x - layout.x[i]!)))).toBeLessThan(3);
   });
 });

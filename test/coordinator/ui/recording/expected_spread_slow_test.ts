@@ -1,13 +1,11 @@
-/**
- * Goal: the dotted line of the player is what really happens on average, also with loss and delays.
- */
+/** Tests that the player's predicted curve matches simulations, including with loss and delay. */
 import { describe, expect, it } from "vitest";
 
 import {
   EXPECTED_STEP,
   expectedPeriods,
   expectedShares,
-} from "../../../../coordinator/ui/recording/expected_course.ts";
+} from "../../../../coordinator/ui/recording/expected_spread.ts";
 import { expectationOf } from "../../../../coordinator/ui/recording/run_facts.ts";
 import {
   DEFAULT_SCENARIO,
@@ -19,8 +17,8 @@ import { seeds } from "../../../support/runs.ts";
 
 const PERIODS = 20;
 
-/** What robots know on average after each period. */
-function simulated(scenario: Scenario, runs: readonly string[]): number[] {
+/** Returns the mean fraction of words known after each gossip period. */
+function simulateMeanShares(scenario: Scenario, runs: readonly string[]): number[] {
   const sums = Array.from({ length: PERIODS }, () => 0);
   for (const seed of runs) {
     const known = new Map<number, number>();
@@ -45,35 +43,37 @@ function simulated(scenario: Scenario, runs: readonly string[]): number[] {
   return sums.map((sum) => sum / (runs.length * scenario.robots * scenario.words));
 }
 
-describe("the expected course", () => {
+describe("asynchronous spread model", () => {
   const delay: Rule = { kind: "delay", delayMs: 20, jitterMs: 20 };
   it.each<[string, Partial<Scenario>]>([
     ["push-pull", {}],
-    ["slow messages", { plan: { rules: [delay] } }],
+    ["delay", { plan: { rules: [delay] } }],
     ["push", { exchange: "push", plan: { rules: [delay] } }],
     ["pull", { exchange: "pull", plan: { rules: [delay] } }],
     ["loss", { plan: { rules: [{ kind: "loss", rate: 0.3 }, delay] } }],
-    ["more calls", { fanout: 3, plan: { rules: [delay] } }],
-  ])("is what robots do on average: %s", (_, given) => {
+    ["fanout 3", { fanout: 3, plan: { rules: [delay] } }],
+  ])("matches the simulated mean within 0.1: %s", (_, overrides) => {
     const scenario = {
       ...DEFAULT_SCENARIO,
       robots: 100,
       words: 1,
-      // Chance at the beginning, while few know it, is not what is asked here.
+      // Start with several copies, because the model ignores variance in the first rounds.
       copies: 5,
       faultsMs: 2000,
       convergenceRoundsMax: 200,
-      ...given,
+      ...overrides,
     };
     const shares = expectedShares(expectationOf(scenario), PERIODS);
-    const real = simulated(scenario, seeds(30, 300));
+    const real = simulateMeanShares(scenario, seeds(30, 300));
     const differences = real.map((share, i) => Math.abs(share - shares[i / EXPECTED_STEP]!));
     expect(Math.max(...differences)).toBeLessThan(0.1);
   });
 
-  it("ends, also where nothing arrives", () => {
+  it("caps the predicted duration when every message is dropped", () => {
     const expectation = { robots: 10, copies: 1, fanout: 1, latency: 0 };
-    expect(expectedPeriods({ ...expectation, chances: { pull: 1, push: 1 } })).toBeLessThan(10);
-    expect(expectedPeriods({ ...expectation, chances: { pull: 0, push: 0 } })).toBe(100);
+    expect(expectedPeriods({ ...expectation, probabilities: { pull: 1, push: 1 } })).toBeLessThan(
+      10,
+    );
+    expect(expectedPeriods({ ...expectation, probabilities: { pull: 0, push: 0 } })).toBe(100);
   });
 });

@@ -1,24 +1,18 @@
-/**
- * Goal: pages about runs work in a real browser, and their numbers are those of the run.
- */
+/** Tests in Chromium that report pages load and display the run's statistics. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
+import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
 import { renderPage } from "../../../../coordinator/workbench/page/page.ts";
-import {
-  type Chromium,
-  openWatched,
-  startChromium,
-  type WatchedPage,
-} from "../../../../tools/chromium.ts";
-import { counted } from "../../../../robots/engine/format.ts";
+import { openWatched, startChromium, type WatchedPage } from "../../../../tools/chromium.ts";
+import { pluralize } from "../../../../robots/engine/format.ts";
 import { eventually } from "../../../support/eventually.ts";
 import { tempDirectory, hearsay } from "../../../support/hearsay.ts";
 import { event, HISTORY, outcomeOf } from "../../workbench/page/outcome.ts";
 
-let browser: Chromium;
+let browser: Browser;
 beforeAll(async () => {
   browser = await startChromium();
 });
@@ -31,7 +25,7 @@ async function open(file: string): Promise<WatchedPage> {
 }
 
 describe("hearsay sim --report", () => {
-  it("writes a page with the numbers of the run", async () => {
+  it("writes a page whose statistics match the JSON output", async () => {
     const file = join(tempDirectory(), "run.html");
     const args = ["sim", "--robots", "7", "--seed", "5", "--loss", "0.3", "--duplicate", "0.2"];
     const { stdout } = await hearsay([...args, "--json", "--report", file]);
@@ -44,19 +38,19 @@ describe("hearsay sim --report", () => {
     await eventually(async () => /7 of 7 know/.test((await page.textContent("#rings"))!));
     const inView = await page.textContent("#window");
     expect(inView).toMatch(/, [1-9]\d* lost$/);
-    expect(inView).toContain(`; ${counted(messages, "message")}, `);
-    // The wheel alone is for the page.
-    const turn = (ctrlKey: boolean): Promise<unknown> =>
+    expect(inView).toContain(`; ${pluralize(messages, "message")}, `);
+    // Without Ctrl, the wheel scrolls the page instead of zooming.
+    const scrollWheel = (ctrlKey: boolean): Promise<unknown> =>
       page.evaluate(`document.querySelector("#diagram").dispatchEvent(
         new WheelEvent("wheel", { deltaY: -100, ctrlKey: ${ctrlKey}, cancelable: true }))`);
-    expect(await turn(false)).toBe(true);
+    expect(await scrollWheel(false)).toBe(true);
     expect(await page.textContent("#window")).toBe(inView);
-    expect(await turn(true)).toBe(false);
+    expect(await scrollWheel(true)).toBe(false);
     await eventually(async () => (await page.textContent("#window")) !== inView);
     expect(errors).toEqual([]);
   });
 
-  it("shows what went wrong in a failure, and systems that have no words", async () => {
+  it("shows the number of running nodes for a system that does not track words", async () => {
     const file = join(tempDirectory(), "run.html");
     const { code } = await hearsay(["sim", "--system", "mesh", "--robots", "3", "--report", file]);
     expect(code).toBe(0);
@@ -67,7 +61,7 @@ describe("hearsay sim --report", () => {
 });
 
 describe("results.html", () => {
-  it("plays the messages of a test, and who was down", async () => {
+  it("replays node kills and restarts", async () => {
     const messages = [event(0, 1, "sent"), event(0, 1.5, "received")];
     const page = await renderPage({ outcome: outcomeOf(HISTORY), reportText: "", messages });
     const file = join(tempDirectory(), "results.html");
@@ -75,18 +69,18 @@ describe("results.html", () => {
     const watched = await open(file);
     const ring = (): Promise<string | null> => watched.page.textContent("#rings");
     await eventually(async () => (await ring()) === "2 of 2 are up");
-    // Killed after 3 seconds; one of them is started again a second later.
+    // Both nodes are killed at 3 s, and one restarts at 4 s.
     for (let i = 0; i < 3; i++) await watched.page.keyboard.press("PageDown");
     await eventually(async () => (await ring()) === "0 of 2 are up");
     await watched.page.keyboard.press("PageDown");
     await eventually(async () => (await ring()) === "1 of 2 are up");
     await watched.page.setViewportSize({ width: 375, height: 812 });
-    const broken = `[...document.querySelectorAll(":is(th, td):not(:has(*))")].filter((cell) => {
+    const wrappedWords = `[...document.querySelectorAll(":is(th, td):not(:has(*))")].filter((cell) => {
       const text = document.createRange();
       text.selectNodeContents(cell);
       return /^\\S{1,12}$/.test(cell.textContent) && text.getClientRects().length > 1;
     }).map((cell) => cell.textContent)`;
-    expect(await watched.page.evaluate(broken)).toEqual([]);
+    expect(await watched.page.evaluate(wrappedWords)).toEqual([]);
     expect(watched.errors).toEqual([]);
   });
 });

@@ -1,0 +1,82 @@
+/**
+ * Models asynchronous gossip, in which robots tick independently and messages have latency. See
+ * `theory.ts` for synchronous rounds.
+ *
+ * @module
+ */
+import type { TransferProbabilities } from "./theory.ts";
+
+export interface Expectation {
+  readonly robots: number;
+  /** Number of robots that initially know each word. */
+  readonly copies: number;
+  /** Number of peers contacted per tick. */
+  readonly fanout: number;
+  /** One-way message latency, in gossip periods. */
+  readonly latency: number;
+  readonly probabilities: TransferProbabilities;
+}
+
+/** Integration steps per gossip period. More steps make no visible difference. */
+const STEPS = 20;
+
+/** Messages per exchange: summary and update for a pull; summary, request and update for a push. */
+const PULL_MESSAGES = 2;
+const PUSH_MESSAGES = 3;
+
+/**
+ * Returns the expected fraction of robots that know a word, sampled every {@linkcode EXPECTED_STEP}
+ * periods.
+ *
+ * An uninformed robot learns the word by contacting an informed peer (pull) or being contacted by
+ * one (push); each happens `fanout` times per period. A pull sees state that is one message latency
+ * old and a push three, which gives a delayed logistic curve. With many words, pure push is
+ * slightly faster than predicted, because an exchange triggered by one word also transfers the
+ * others.
+ *
+ * @param periods Number of gossip periods to model.
+ *
+ * @example
+ * ```ts
+ * import { expectedShares } from "./expected_spread.ts";
+ * const probabilities = { pull: 1, push: 1 };
+ * const shares = expectedShares({ robots: 100, copies: 1, fanout: 1, latency: 0, probabilities }, 4);
+ * console.log(shares.at(-1)?.toFixed(2)); // 0.97
+ * ```
+ */
+export function expectedShares(
+  { robots, copies, fanout, latency, probabilities }: Expectation,
+  periods: number,
+): number[] {
+  const informed = [Math.min(copies, robots)];
+  const before = (step: number, messages: number): number =>
+    informed[Math.floor(step - messages * latency * STEPS)] ?? 0;
+  for (let step = 0; step < periods * STEPS; step++) {
+    const now = informed[step]!;
+    const callers =
+      probabilities.pull * before(step, PULL_MESSAGES - 1) +
+      probabilities.push * before(step, PUSH_MESSAGES);
+    const missing = (robots - now) / Math.max(1, robots - 1);
+    informed.push(Math.min(robots, now + (fanout * callers * missing) / STEPS));
+  }
+  return informed.map((count) => count / robots);
+}
+
+/**
+ * Returns the expected number of gossip periods until every robot knows the word, capped at
+ * {@linkcode EXPECTED_PERIODS_MAX}.
+ */
+export function expectedPeriods(expectation: Expectation): number {
+  const shares = expectedShares(expectation, EXPECTED_PERIODS_MAX);
+  const all = shares.findIndex((share) => (1 - share) * expectation.robots < MISSING_MAX);
+  return all < 0 ? EXPECTED_PERIODS_MAX : Math.ceil(all * EXPECTED_STEP);
+}
+
+/** Expected number of uninformed robots below which the spread counts as complete. */
+const MISSING_MAX = 0.1;
+
+/** Maximum number of periods to model. Only extreme loss rates, such as 90%, need more. */
+export const EXPECTED_PERIODS_MAX = 100;
+
+/** Sampling interval of {@linkcode expectedShares}, in gossip periods. */
+export const EXPECTED_STEP: number = 1 / STEPS;

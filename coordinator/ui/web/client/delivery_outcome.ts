@@ -1,0 +1,41 @@
+/**
+ * Possible outcomes of a message delivery.
+ *
+ * @module
+ */
+
+/** Blocks store indexes into this array. `loss` and all later entries are drop reasons. */
+export const DELIVERY_OUTCOMES = [
+  "sent",
+  "received",
+  "duplicated",
+  "in flight",
+  "loss",
+  "cut",
+  "down",
+  "gone",
+  "refused",
+] as const;
+
+/** Outcome of one copy of a message. `in flight` means that the run ended first. */
+export type DeliveryOutcome = (typeof DELIVERY_OUTCOMES)[number];
+
+export function isLost(outcome: DeliveryOutcome): boolean {
+  return DELIVERY_OUTCOMES.indexOf(outcome) >= DELIVERY_OUTCOMES.indexOf("loss");
+}
+
+const DESCRIPTIONS: Readonly<Record<DeliveryOutcome, string>> = {
+  sent: "sent",
+  received: "received",
+  duplicated: "duplicated",
+  loss: "dropped at random",
+  cut: "dropped by a partition",
+  down: "dropped because the receiver was down",
+  gone: "dropped because the receiver is unknown",
+  refused: "rejected by the receiver",
+  "in flight": "still in flight when the run ended",
+};
+
+export function describeOutcome(outcome: DeliveryOutcome): string {
+  return DESCRIPTIONS[outcome];
+}
