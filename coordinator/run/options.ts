@@ -14,7 +14,7 @@ export interface RunOptions extends Omit<RunConfig, "version" | "secret" | "copi
   readonly secret: Uint8Array;
   /** Splits the secret into chunks instead of words. */
   readonly chunkBytes: number | undefined;
-  /** Rules of the flags, then those of the plan file. */
+  /** Fault rules from the flags, followed by those from the plan file. */
   readonly faults: FaultPlan;
   readonly killEveryMs: number | undefined;
   readonly hosted: number;
@@ -23,13 +23,13 @@ export interface RunOptions extends Omit<RunConfig, "version" | "secret" | "copi
   readonly dir: string;
   readonly hostName: string;
   readonly logLevel: LogLevel;
-  /** Repeats the run, for its report; without a secret that was typed, which others must not read. */
+  /** Command line that reproduces the run, shown in the report. It omits `--secret`. */
   readonly command?: string;
-  /** Whether there was such a secret. */
+  /** Whether `--secret` was passed and therefore omitted from `command`. */
   readonly hidesSecret?: boolean;
 }
 
-/** What a run without a secret of its own reconstructs. */
+/** The secret used when neither `--secret` nor `--secret-file` is given. */
 export const DEFAULT_SECRET = `Whoever wants to keep a secret must tell it to nobody. These robots do \
 the opposite: each of them was dealt a few words of this text and whispers to one other, now and \
 then, what it knows. Messages get lost, arrive twice, arrive late or arrive in the wrong order, and \

@@ -1,9 +1,9 @@
 /**
- * report.html of a run: how it ended, and the player with all that its robots have reported.
+ * Builds a run's report.html, with the outcome and a replay of the robots' events.
  *
  * @module
  */
-import { counted, grouped } from "../../robots/engine/format.ts";
+import { pluralize, formatThousands } from "../../robots/engine/format.ts";
 import { familyOf } from "../../robots/faults/plan.ts";
 import type { HearsayEvent } from "../../robots/runtime/events.ts";
 import { factsOfRun } from "../ui/recording/run_facts.ts";
@@ -14,15 +14,15 @@ import type { RunConfig } from "../../robots/redis/run_config.ts";
 import type { RunOptions } from "./options.ts";
 import { reportPage } from "../ui/web/report_page.ts";
 
-/** Where somebody puts the secret to try again. */
-const UNWRITTEN = "secret.txt";
+/** Placeholder for the secret file in the reproduction command if no winner wrote one. */
+const SECRET_PLACEHOLDER = "secret.txt";
 
 export interface RunReportOptions extends Pick<
   RunOptions,
   "command" | "hidesSecret" | "killEveryMs" | "faults"
 > {
   readonly config: RunConfig;
-  /** On the scale of the events' times. */
+  /** Start time, on the same clock as the events. */
   readonly startedAtMs: number;
   readonly names: readonly string[];
 }
@@ -36,32 +36,37 @@ export class RunReport {
     this.#recording = new EventRecording(options);
   }
 
-  heard(event: HearsayEvent): void {
+  onEvent(event: HearsayEvent): void {
     this.#recording.apply(event);
   }
 
-  page(result: RunResult, problems: readonly string[]): string {
+  page(result: RunResult, problems: readonly string[]): Promise<string> {
     const { config } = this.#options;
     const { winner, elapsedMs, convergedMs, messages, restarts } = result;
     const block = this.#recording.take();
-    const facts = factsOfRun(config, this.#recording.plans, elapsedMs, this.#recording.beganMs);
+    const facts = factsOfRun(
+      config,
+      this.#recording.plans,
+      elapsedMs,
+      this.#recording.gossipStartMs,
+    );
     const { messageCount } = this.#recording;
-    const some = `The pictures lack some of these ${counted(messages.sent, "message")}: busy robots do not name every one.`;
+    const samplingNote = `The diagrams omit some of the ${pluralize(messages.sent, "message")} because busy robots report only a sample.`;
     return reportPage({
-      title: `${result.run}: ${counted(config.robots, "robot")}, seed ${result.seed}`,
+      title: `${result.run}: ${pluralize(config.robots, "robot")}, seed ${result.seed}`,
       isGood: problems.length === 0,
-      verdict: winner === null ? "No robot has won" : `${winner} has won`,
+      verdict: winner === null ? "No winner" : `${winner} won`,
       remarks: [
         ...problems,
-        ...(messageCount < messages.sent ? [some] : []),
-        ...this.#notRepeated(result),
+        ...(messageCount < messages.sent ? [samplingNote] : []),
+        ...this.#reproductionCaveats(result),
       ],
       figures: [
-        ["all robots knew all words after", convergedMs === null ? "never" : seconds(convergedMs)],
-        ["the run took", seconds(elapsedMs)],
-        ["messages sent", grouped(messages.sent)],
-        ["lost", grouped(messages.lost)],
-        ["restarts", grouped(restarts)],
+        ["time to converge", convergedMs === null ? "never" : seconds(convergedMs)],
+        ["duration", seconds(elapsedMs)],
+        ["messages sent", formatThousands(messages.sent)],
+        ["lost", formatThousands(messages.lost)],
+        ["restarts", formatThousands(restarts)],
       ],
       command: this.#command(result),
       facts: { ...facts, nodes: this.#recording.names },
@@ -71,26 +76,30 @@ export class RunReport {
 
   #command({ file }: RunResult): string {
     const { config, hidesSecret, command = `hearsay run --seed ${config.seed}` } = this.#options;
-    // The winner has written it.
-    return hidesSecret ? `${command} --secret-file ${shellQuote(file ?? UNWRITTEN)}` : command;
+    // Refer to the winner's file instead of revealing the secret.
+    return hidesSecret
+      ? `${command} --secret-file ${shellQuote(file ?? SECRET_PLACEHOLDER)}`
+      : command;
   }
 
-  /** What the command cannot know. */
-  #notRepeated({ file, restarts }: RunResult): string[] {
+  /** Lists caveats about what the reproduction command cannot reproduce. */
+  #reproductionCaveats({ file, restarts }: RunResult): string[] {
     const { hidesSecret, killEveryMs, faults } = this.#options;
     const hasKills =
       killEveryMs !== undefined || faults.rules.some(({ kind }) => familyOf(kind) === "process");
     const { hasChanged } = this.#recording.plans;
-    const deeds = [
-      ...(hasChanged ? ["its faults were changed"] : []),
-      ...(restarts > 0 && !hasKills ? ["robots were killed or died"] : []),
+    const interventions = [
+      ...(hasChanged ? ["the fault plan was changed"] : []),
+      ...(restarts > 0 && !hasKills ? ["robots were killed or crashed"] : []),
     ];
     return [
-      ...(deeds.length > 0
-        ? [`While it ran, ${deeds.join(" and ")}: the command below does not repeat that.`]
+      ...(interventions.length > 0
+        ? [
+            `During the run, ${interventions.join(" and ")}. The command below does not reproduce that.`,
+          ]
         : []),
       ...(hidesSecret && file === null
-        ? [`To repeat it, write the secret into ${UNWRITTEN} first: nobody has done so.`]
+        ? [`To reproduce the run, first write the secret to ${SECRET_PLACEHOLDER}.`]
         : []),
     ];
   }

@@ -1,7 +1,8 @@
 /**
- * Requests to start a robot: short idempotent BullMQ jobs that any host may take. The robot's
- * lifetime is not a job, because a job whose worker is killed twice is lost. No job is delayed,
- * because that would compare the clocks of two machines.
+ * The queue of robot start requests: short, idempotent BullMQ jobs that any host can process. A job
+ * only starts the robot instead of running as long as it does, because BullMQ fails a job whose
+ * worker is killed twice. Jobs are never delayed, since delays would compare the clocks of
+ * different machines.
  *
  * @module
  */
@@ -14,25 +15,25 @@ import { close, connect } from "../../../robots/redis/connect.ts";
 
 const QUEUE = "supervision";
 
-/** Jobs that one host works on at once. */
+/** Number of jobs that one host processes concurrently. */
 const CONCURRENCY = 4;
 
-/** How long a job stays locked by a host that has died. */
+/** How long a job stays locked after its host dies. */
 const LOCK_MS = 2000;
 
-/** The jobs are idempotent: however many hosts die with one, the next may try. */
+/** Effectively unlimited: jobs are idempotent, so a stalled job is always safe to retry. */
 const STALLS_MAX = 1000;
 
-/** A host without room puts a job back for others, and takes no next one for this long. */
-const NO_ROOM_MS = 200;
+/** A full host returns the job to the queue and waits this long before taking another. */
+const FULL_BACKOFF_MS = 200;
 
 const CLOSE_MS_MAX = 1000;
 
-/** BullMQ itself would wait for Redis for ever. */
+/** Timeout for adding jobs. BullMQ itself would wait for Redis forever. */
 const ADD_MS_MAX = 3000;
 
-/** What a host did with a job. */
-export type EnsureOutcome = "started" | "running" | "no-room" | "not-wanted";
+/** The result of a start job. */
+export type StartOutcome = "started" | "running" | "full" | "ended";
 
 export interface SupervisionOptions {
   readonly prefix: string;
@@ -40,7 +41,7 @@ export interface SupervisionOptions {
   readonly logger: Logger;
 }
 
-export class EnsureQueue {
+export class StartQueue {
   readonly #queue: Queue<{ robot: RobotId }>;
   readonly #redis: Redis;
 
@@ -57,9 +58,9 @@ export class EnsureQueue {
   }
 
   /**
-   * Requests that each of `robots` runs, now. A request that is waiting already is not repeated.
+   * Enqueues a start job for each robot, unless one is already queued.
    *
-   * @throws Error when Redis does not answer in time.
+   * @throws Error if Redis does not respond in time.
    */
   async ensure(robots: readonly RobotId[]): Promise<void> {
     const added = this.#queue.addBulk(
@@ -69,7 +70,7 @@ export class EnsureQueue {
         opts: { jobId: jobId(robot), removeOnComplete: true, removeOnFail: true },
       })),
     );
-    await withDeadline(added, ADD_MS_MAX, "asking for robots");
+    await withDeadline(added, ADD_MS_MAX, "enqueuing start jobs");
   }
 
   async close(): Promise<void> {
@@ -78,21 +79,21 @@ export class EnsureQueue {
   }
 }
 
-/** Takes requests; `ensure` must be quick and may be called again for a robot that runs. */
-export class EnsureWorker {
+/** Processes start jobs. `ensure` must be fast and idempotent. */
+export class StartWorker {
   readonly #worker: Worker<{ robot: RobotId }>;
   readonly #redis: Redis;
 
   constructor(
     { prefix, redisUrl, logger }: SupervisionOptions,
-    ensure: (robot: RobotId) => Promise<EnsureOutcome>,
+    ensure: (robot: RobotId) => Promise<StartOutcome>,
   ) {
     this.#redis = connect(redisUrl, { role: "bullmq", name: "hearsay-bullmq" });
-    const work = async (job: Job<{ robot: RobotId }>, token?: string): Promise<EnsureOutcome> => {
+    const work = async (job: Job<{ robot: RobotId }>, token?: string): Promise<StartOutcome> => {
       const outcome = await ensure(job.data.robot);
-      if (outcome !== "no-room") return outcome;
+      if (outcome !== "full") return outcome;
       await job.moveToWait(token);
-      await sleep(NO_ROOM_MS);
+      await sleep(FULL_BACKOFF_MS);
       throw new WaitingError();
     };
     this.#worker = new Worker(QUEUE, work, {
@@ -100,7 +101,7 @@ export class EnsureWorker {
       connection: this.#redis,
       concurrency: CONCURRENCY,
       drainDelay: 1,
-      // A host that dies in the middle of a job must not keep the robot from others for long.
+      // Keep the lock short, so that another host takes over quickly if this one dies during a job.
       lockDuration: LOCK_MS,
       stalledInterval: LOCK_MS / 2,
       maxStalledCount: STALLS_MAX,
@@ -111,7 +112,7 @@ export class EnsureWorker {
   }
 
   async close(): Promise<void> {
-    // Jobs under way are finished, or they would stay locked.
+    // Let active jobs finish, or they would stay locked.
     await withDeadline(this.#worker.close(), CLOSE_MS_MAX, "closing a worker").catch(() => {});
     await close(this.#redis);
   }

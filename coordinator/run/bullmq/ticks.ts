@@ -1,9 +1,9 @@
 /**
- * Gossip ticks as BullMQ jobs: one job scheduler per process serves all its robots.
+ * Gossip ticks as BullMQ jobs. One job scheduler per process serves all of its robots.
  *
- * A scheduler is lost when Redis loses its data, and a blocking read may never settle after a
- * reconnect. So if ticks stay out, the scheduler is created again, and if that does not help its
- * clients, too.
+ * The scheduler disappears when Redis loses its data, and a blocking read may never settle after a
+ * reconnect. If ticks stop arriving, a watchdog recreates the scheduler and, if that fails, the
+ * clients.
  *
  * @module
  */
@@ -14,38 +14,44 @@ import { monotonicNowMs } from "../../../robots/platform/clock.ts";
 import type { Logger } from "../../../robots/platform/logger.ts";
 import { close, connect } from "../../../robots/redis/connect.ts";
 
-/** Shortest period that BullMQ can beat: one job takes a few round trips. */
+/** Shortest tick interval that BullMQ can sustain, since each job takes a few round trips. */
 export const BULLMQ_PERIOD_MS_MIN = 10;
 
 /** How often the age of the last tick is checked. */
-const WATCH_MS = 200;
+const WATCHDOG_MS = 200;
 
-/** A tick this much later than its period means that the scheduler is gone. */
+/** The scheduler is considered lost when a tick is overdue by this much. */
 const LATE_MS = 600;
 
-/** Repairs come ever more seldom: on a busy machine each would only undo the one before it. */
-const PATIENCE_MAX = 10;
+/**
+ * Maximum backoff multiplier between repairs. Without backoff, each repair on a busy machine would
+ * interrupt the previous one.
+ */
+const BACKOFF_FACTOR_MAX = 10;
 
-/** `close` of a client whose Redis is away may hang: it gets this long. */
+/** Timeout for closing a client, which can hang while Redis is unavailable. */
 const CLOSE_MS_MAX = 1000;
 
 const SCHEDULER = "tick";
 
 export interface TicksOptions {
   readonly prefix: string;
-  /** Unique to this process, so that no other takes its ticks. */
+  /** Queue name. Must be unique to this process, so that no other process consumes its ticks. */
   readonly queue: string;
   readonly everyMs: number;
   readonly redisUrl: string;
-  /** A tick, and when it was due by this machine's clock. */
+  /** Called for each tick with its scheduled time on the local clock. */
   readonly onTick: (dueAtMs: number) => void;
-  /** Ticks are late, which happens first on a busy machine: the process must make its own. */
+  /**
+   * Called in place of overdue ticks, typically on a busy machine, so that the process can keep
+   * gossiping.
+   */
   readonly onLate?: () => void;
   readonly logger: Logger;
 }
 
-/** What one generation of clients is made of. */
-interface Beat {
+/** The BullMQ clients, which are replaced together during a repair. */
+interface TickClients {
   readonly queue: Queue;
   readonly worker: Worker;
   readonly redis: Redis;
@@ -54,8 +60,8 @@ interface Beat {
 export class Ticks {
   readonly #options: TicksOptions;
   readonly #lateMs: number;
-  #beat: Beat | undefined;
-  #watch: NodeJS.Timeout | undefined;
+  #clients: TickClients | undefined;
+  #watchdog: NodeJS.Timeout | undefined;
   #lastTickMs = 0;
   #lastRepairMs = 0;
   #lastLateMs = 0;
@@ -69,25 +75,28 @@ export class Ticks {
 
   async start(): Promise<void> {
     this.#lastTickMs = monotonicNowMs();
-    this.#beat = this.#begin();
-    this.#watch = setInterval(() => this.#look(), WATCH_MS);
-    // On a slow machine the watch may have begun anew by now, and ended this beat.
-    await this.#schedule(this.#beat).catch(() => {});
+    this.#clients = this.#createClients();
+    this.#watchdog = setInterval(() => this.#checkOverdue(), WATCHDOG_MS);
+    // Ignore errors: on a slow machine the watchdog may already have replaced these clients.
+    await this.#schedule(this.#clients).catch(() => {});
   }
 
-  /** Removes the scheduler and ends, in bounded time also when Redis is away. */
+  /**
+   * Removes the scheduler and closes the clients. Finishes in bounded time even if Redis is
+   * unavailable.
+   */
   async close(): Promise<void> {
     if (this.#closed) return;
     this.#closed = true;
-    clearInterval(this.#watch);
-    const beat = this.#beat;
-    if (beat === undefined) return;
-    const gone = beat.queue.removeJobScheduler(SCHEDULER);
-    await withDeadline(gone, CLOSE_MS_MAX, "removing the scheduler").catch(() => {});
-    await this.#end(beat);
+    clearInterval(this.#watchdog);
+    const clients = this.#clients;
+    if (clients === undefined) return;
+    const removed = clients.queue.removeJobScheduler(SCHEDULER);
+    await withDeadline(removed, CLOSE_MS_MAX, "removing the scheduler").catch(() => {});
+    await this.#closeClients(clients);
   }
 
-  #begin(): Beat {
+  #createClients(): TickClients {
     const { prefix, queue: name, redisUrl, logger } = this.#options;
     const redis = connect(redisUrl, { role: "bullmq", name: "hearsay-bullmq" });
     const queue = new Queue(name, {
@@ -99,10 +108,10 @@ export class Ticks {
     const worker = new Worker(name, async (job) => this.#tick(dueTimeMs(job)), {
       prefix,
       connection: redis,
-      // Ticks are handled at once and by this process alone: none can stall.
+      // Ticks cannot stall, because only this process handles them and it does so synchronously.
       skipStalledCheck: true,
       skipLockRenewal: true,
-      // How long one wait for a job lasts; a dead one ends this soon.
+      // Long-poll timeout in seconds. Keep it short so that a dead read is detected quickly.
       drainDelay: 1,
     });
     queue.on("error", (error) => logger.debug({ event: "ticks-error", error: error.message }));
@@ -110,9 +119,9 @@ export class Ticks {
     return { queue, worker, redis };
   }
 
-  async #schedule({ queue }: Beat): Promise<void> {
-    // What is there may lie in the future by another clock: that of another machine, or of this one
-    // before it was set. BullMQ would keep that time.
+  async #schedule({ queue }: TickClients): Promise<void> {
+    // Remove any existing scheduler first. BullMQ would keep its next run time, which may be far in
+    // the future if it came from another machine or the clock was adjusted.
     await queue.removeJobScheduler(SCHEDULER);
     await queue.upsertJobScheduler(
       SCHEDULER,
@@ -128,15 +137,15 @@ export class Ticks {
     this.#options.onTick(dueAtMs);
   }
 
-  #look(): void {
+  #checkOverdue(): void {
     const nowMs = monotonicNowMs();
     if (nowMs - this.#lastTickMs < this.#lateMs) return;
     if (nowMs - this.#lastLateMs >= this.#options.everyMs) {
       this.#lastLateMs = nowMs;
       this.#options.onLate?.();
     }
-    const patience = Math.min(Math.max(1, this.#repairs - 1), PATIENCE_MAX);
-    if (nowMs - this.#lastRepairMs < this.#lateMs * patience) return;
+    const backoffFactor = Math.min(Math.max(1, this.#repairs - 1), BACKOFF_FACTOR_MAX);
+    if (nowMs - this.#lastRepairMs < this.#lateMs * backoffFactor) return;
     this.#lastRepairMs = nowMs;
     this.#repairs += 1;
     void this.#repair(this.#repairs);
@@ -149,26 +158,29 @@ export class Ticks {
       lateMs: Math.round(monotonicNowMs() - this.#lastTickMs),
       attempt,
     });
-    const late = this.#beat;
-    if (attempt % 2 === 0 || late === undefined) {
-      this.#beat = this.#begin();
-      if (late !== undefined) void this.#end(late);
+    const previous = this.#clients;
+    if (attempt % 2 === 0 || previous === undefined) {
+      this.#clients = this.#createClients();
+      if (previous !== undefined) void this.#closeClients(previous);
     }
     try {
-      await withDeadline(this.#schedule(this.#beat!), this.#lateMs, "putting the scheduler back");
+      await withDeadline(this.#schedule(this.#clients!), this.#lateMs, "recreating the scheduler");
     } catch {
-      // The next look tries again.
+      // The watchdog will retry.
     }
   }
 
-  async #end({ queue, worker, redis }: Beat): Promise<void> {
+  async #closeClients({ queue, worker, redis }: TickClients): Promise<void> {
     const closing = Promise.all([worker.close(true), queue.close()]);
-    await withDeadline(closing, CLOSE_MS_MAX, "closing the ticks").catch(() => {});
+    await withDeadline(closing, CLOSE_MS_MAX, "closing the tick clients").catch(() => {});
     await close(redis);
   }
 }
 
-/** When a scheduled job should have run. Its `delay` is 0 by the time it runs; its options keep it. */
+/**
+ * Returns a job's scheduled time. `job.delay` is reset to 0 before the job runs, so use its
+ * options.
+ */
 function dueTimeMs(job: Job): number {
   return job.timestamp + (job.opts.delay ?? 0);
 }

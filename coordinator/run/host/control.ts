@@ -9,25 +9,26 @@ import { DELAY_MS_MAX } from "../../../robots/faults/plan.ts";
 import type { RunKeys } from "../../../robots/redis/keys.ts";
 import { newestId } from "../../../robots/redis/scan_stream.ts";
 
-/** Commands kept: readers poll several times a second. */
+/** Maximum length of the control stream. Readers poll it several times a second. */
 const CONTROL_MAX = 1000;
 
 /**
- * `kill`: end this robot with SIGKILL; its supervisor restarts it. `pause`: stop it (SIGSTOP) until
- * `resume` (SIGCONT) or until its time is over. `resume` also restarts a killed one that is still
- * down.
+ * A command for one robot. `kill` sends SIGKILL, after which the supervisor restarts the robot.
+ * `pause` sends SIGSTOP, and lasts until `resume` or for `forMs`. `resume` sends SIGCONT, or
+ * restarts a killed robot early.
  */
 export interface ControlCommand {
   readonly command: "kill" | "pause" | "resume";
   readonly robot: RobotId;
   /**
-   * How long it is paused, or down at least, milliseconds; at most {@linkcode DELAY_MS_MAX}.
+   * Pause duration or minimum downtime in milliseconds, up to {@linkcode DELAY_MS_MAX}.
+   *
    * @default 0
    */
   readonly forMs?: number;
-  /** Its share is lost for good: hosts must delete their copies. @default false */
+  /** Whether hosts must permanently delete their copies of the robot's share. @default false */
   readonly forget?: boolean;
-  /** The fault rule behind it, in words; the process that executes the command reports it. */
+  /** Description of the fault rule that caused the command. The executing process reports it. */
   readonly reason?: string;
 }
 
@@ -55,18 +56,21 @@ export class ControlReader {
     this.#keys = keys;
   }
 
-  /** The commands since the last call; none at the first call. Never blocks. */
+  /**
+   * Returns the commands sent since the previous call, without blocking. The first call returns
+   * none.
+   */
   async read(): Promise<ControlCommand[]> {
     const newest = await newestId(this.#redis, this.#keys.control);
     const last = this.#lastId;
     this.#lastId = newest;
     if (last === undefined || last === newest) return [];
     const rows = await this.#redis.xrange(this.#keys.control, `(${last}`, "+");
-    return rows.flatMap(([, fields]) => commandOf(fields) ?? []);
+    return rows.flatMap(([, fields]) => parseCommand(fields) ?? []);
   }
 }
 
-function commandOf(fields: readonly string[]): ControlCommand | undefined {
+function parseCommand(fields: readonly string[]): ControlCommand | undefined {
   const values = new Map<string, string>();
   for (let i = 0; i + 1 < fields.length; i += 2) values.set(fields[i]!, fields[i + 1]!);
   const command = values.get("command");
@@ -78,7 +82,7 @@ function commandOf(fields: readonly string[]): ControlCommand | undefined {
   return {
     command,
     robot,
-    // External input must not pause a robot for ever.
+    // Clamp the duration, so that external input cannot pause a robot forever.
     ...(forMs > 0 && { forMs: Math.min(forMs, DELAY_MS_MAX) }),
     ...(values.get("forget") === "1" && { forget: true }),
     ...(reason !== undefined && { reason }),

@@ -1,7 +1,7 @@
 /**
- * Runs some of a run's robots on this machine: takes start requests, spawns robots, renews their
- * leases, relays ticks to them and restarts those that die. It also requests the start of robots
- * without a lease, so that the death of another host costs only a few seconds.
+ * Supervises a run's robots on this machine: processes start jobs, spawns robots, renews their
+ * leases, relays ticks and restarts robots that die. It also enqueues start jobs for robots without
+ * a lease, so a run recovers from the loss of a host within seconds.
  *
  * @module
  */
@@ -23,29 +23,29 @@ import { type RunDescription, RunStore } from "../../../robots/redis/run_store.t
 import { ownHolder } from "./lease_holder.ts";
 import { LeaseKeeper } from "./lease_keeper.ts";
 import { type ChildExit, RobotChild } from "./robot_child.ts";
-import { EXIT_OUSTED, EXIT_STOPPED } from "../../../robots/process/host_protocol.ts";
+import { EXIT_SUPERSEDED, EXIT_STOPPED } from "../../../robots/process/host_protocol.ts";
 import { hasEnded, type RosterEntry } from "../../../robots/redis/run_config.ts";
-import { type EnsureOutcome, EnsureQueue, EnsureWorker } from "../bullmq/start_queue.ts";
+import { type StartOutcome, StartQueue, StartWorker } from "../bullmq/start_queue.ts";
 import { TickRelay } from "./tick_relay.ts";
 import { Ticks } from "../bullmq/ticks.ts";
 
-/** How long a host that joins waits for a Redis that has answered before. */
-const PATIENCE_MS = 15_000;
+/** How long each startup step retries while Redis is unavailable. */
+const STARTUP_TIMEOUT_MS = 15_000;
 
 export interface HostOptions {
   readonly redisUrl: string;
   readonly run: RunName;
-  /** This machine, for people. */
+  /** Display name of this machine. */
   readonly name: string;
-  /** Robots that it may run at once. */
+  /** Maximum number of robots to run concurrently. */
   readonly capacity: number;
-  /** Folder for results. */
+  /** Results directory. */
   readonly dir: string;
-  /** Absolute path that a winner of this host writes besides. */
+  /** Absolute path of an additional output file, written if a robot on this host wins. */
   readonly out?: string | undefined;
   readonly logger: Logger;
   readonly logLevel: LogLevel;
-  /** Where the robots' logs go. @default "inherit" */
+  /** File descriptor for the robots' logs. @default "inherit" */
   readonly stderr?: number | "inherit";
 }
 
@@ -60,13 +60,13 @@ export class Host {
   readonly #relay = new TickRelay<RobotChild>((child) => child.tick());
   readonly #ended = Promise.withResolvers<void>();
   #run!: RunDescription;
-  #queue: EnsureQueue | undefined;
-  #worker: EnsureWorker | undefined;
+  #queue: StartQueue | undefined;
+  #worker: StartWorker | undefined;
   #ticks: Ticks | undefined;
   #keeper: LeaseKeeper | undefined;
   #closed: Promise<void> | undefined;
 
-  /** Settles when the run has ended, as far as this host can know. */
+  /** Resolves when the run ends or is overdue, or when the host is closed. */
   readonly ended: Promise<void> = this.#ended.promise;
 
   constructor(options: HostOptions) {
@@ -81,28 +81,24 @@ export class Host {
       nowMs: monotonicNowMs,
       random: seededRandom(this.#id),
       after,
-      giveAway: (robot) => void this.#giveAway(robot),
+      requeue: (robot) => void this.#requeue(robot),
     });
   }
 
-  /** Robots that run here now. */
+  /** The robots currently running on this host. */
   get robots(): RobotId[] {
     return this.#robots.children.map(({ robot }) => robot);
   }
 
-  /**
-   * Joins the run.
-   *
-   * @throws Error when Redis does not answer or there is no such run.
-   */
+  /** Joins the run. @throws Error if Redis is unavailable or the run does not exist. */
   async start(): Promise<void> {
     const { redisUrl, run, logger } = this.#options;
-    await whenReady(this.#redis, PATIENCE_MS);
-    const description = await retryFor(PATIENCE_MS, () => this.#store.describeOpen());
-    if (description === undefined) throw new Error(`there is no run ${run}`);
+    await whenReady(this.#redis, STARTUP_TIMEOUT_MS);
+    const description = await retryFor(STARTUP_TIMEOUT_MS, () => this.#store.describeOpen());
+    if (description === undefined) throw new Error(`run ${run} not found`);
     this.#run = { ...description, state: "running" };
     const bull = { prefix: this.#store.keys.bull, redisUrl, logger };
-    this.#queue = new EnsureQueue(bull);
+    this.#queue = new StartQueue(bull);
     if (description.config.ticks === "bullmq") {
       const everyMs = description.config.gossipMs;
       const onTick = (dueAtMs: number): void =>
@@ -110,7 +106,8 @@ export class Host {
       const queue = this.#store.keys.ticks(this.#id);
       const onLate = (): void => onTick(Date.now());
       this.#ticks = new Ticks({ ...bull, queue, everyMs, onTick, onLate });
-      // Not waited for: while Redis is away BullMQ would wait for ever, and the watch repairs it.
+      // Not awaited: BullMQ would block during a Redis outage, and the watchdog repairs a failed
+      // start.
       this.#ticks.start().catch(() => {});
     }
     const keeper = new LeaseKeeper({
@@ -120,31 +117,33 @@ export class Host {
       timeoutMs: description.config.timeoutMs,
       logger,
       robots: () => this.#robots.held,
-      execute: (command) => this.#obey(command),
-      lost: (robot) => {
+      execute: (command) => this.#onCommand(command),
+      onLeaseLost: (robot) => {
         logger.warn({ event: "lease-lost", robot });
-        this.#robots.lost(robot);
+        this.#robots.leaseLost(robot);
       },
-      overdue: () => this.#ended.resolve(),
-      pulse: () => this.#pulse(keeper),
+      onOverdue: () => this.#ended.resolve(),
+      poll: () => this.#poll(keeper),
     });
     this.#keeper = keeper;
-    await retryFor(PATIENCE_MS, () => keeper.keep());
-    await retryFor(PATIENCE_MS, async () => this.#balance((await this.#store.pulse()).robots));
-    this.#worker = new EnsureWorker(bull, (robot) => this.#ensure(robot));
+    await retryFor(STARTUP_TIMEOUT_MS, () => keeper.refresh());
+    await retryFor(STARTUP_TIMEOUT_MS, async () =>
+      this.#balance((await this.#store.poll()).robots),
+    );
+    this.#worker = new StartWorker(bull, (robot) => this.#ensure(robot));
     keeper.start();
   }
 
-  /** Executes a command; `false` if the robot does not run here. */
+  /** Executes a command. Returns `false` if the robot is not running on this host. */
   execute({ command, robot, forMs = 0, forget = false, reason }: ControlCommand): boolean {
-    const it = this.#robots.of(robot);
-    if (forget) it.share = undefined;
-    const child = it.child;
-    if (child === undefined) return command === "resume" && this.#robots.restart(it);
+    const record = this.#robots.recordOf(robot);
+    if (forget) record.share = undefined;
+    const child = record.child;
+    if (child === undefined) return command === "resume" && this.#robots.restart(record);
     if (command === "pause") child.pause(forMs);
     else if (command === "resume") child.resume();
     else {
-      it.downMs = forMs;
+      record.downMs = forMs;
       child.kill();
     }
     if (reason !== undefined) {
@@ -153,7 +152,7 @@ export class Host {
     return true;
   }
 
-  /** Stops the robots, releases their leases and frees everything. Idempotent. */
+  /** Stops the robots, releases their leases and closes all connections. Idempotent. */
   close(): Promise<void> {
     return (this.#closed ??= this.#shutDown());
   }
@@ -169,79 +168,86 @@ export class Host {
     for (const child of children) child.kill();
     await all;
     await Promise.all([this.#worker?.close(), this.#queue?.close(), this.#ticks?.close()]);
-    await this.#giveBack(held).catch(() => {});
+    await this.#deregister(held).catch(() => {});
     await close(this.#redis);
     this.#ended.resolve();
   }
 
-  /** So that other hosts need not wait until the leases expire. */
-  async #giveBack(robots: readonly RobotId[]): Promise<void> {
-    await this.#registry.withdraw();
+  /**
+   * Deregisters this host and releases its leases, so that other hosts need not wait for them to
+   * expire.
+   */
+  async #deregister(robots: readonly RobotId[]): Promise<void> {
+    await this.#registry.deregister();
     for (const robot of robots) await this.#leases.release(robot, this.#id);
   }
 
-  /** An ensure-running job. */
-  async #ensure(robot: RobotId): Promise<EnsureOutcome> {
-    const answer = this.#robots.request(robot);
-    if (answer !== "start") return answer;
-    const it = this.#robots.of(robot);
+  /** Handles a start job. */
+  async #ensure(robot: RobotId): Promise<StartOutcome> {
+    const decision = this.#robots.request(robot);
+    if (decision !== "start") return decision;
+    const record = this.#robots.recordOf(robot);
     try {
       if (!(await this.#leases.acquire(robot, this.#id))) return "running";
-      await this.#spawn(it);
+      await this.#spawn(record);
       return "started";
     } finally {
-      this.#robots.notStarted(it);
+      this.#robots.notStarted(record);
     }
   }
 
-  async #spawn(it: HostedRobot<RobotChild>): Promise<void> {
+  async #spawn(record: HostedRobot<RobotChild>): Promise<void> {
     const { redisUrl, run, name, dir, out, logLevel, logger, stderr = "inherit" } = this.#options;
-    const { robot } = it;
+    const { robot } = record;
     const lastGeneration = (await this.#store.rosterEntry(robot))?.generation ?? 0;
     const [generation, share] = await Promise.all([
-      this.#store.nextGeneration(robot, Math.max(it.generation, lastGeneration)),
+      this.#store.nextGeneration(robot, Math.max(record.generation, lastGeneration)),
       this.#store.share(robot),
     ]);
-    it.generation = generation;
-    it.share = share ?? it.share;
+    record.generation = generation;
+    record.share = share ?? record.share;
     if (this.#robots.isOver) return;
-    const hasShare = it.share !== undefined;
+    const hasShare = record.share !== undefined;
     const settings = { redisUrl, run, robot, generation, hasShare, host: name, dir, out, logLevel };
     const child = new RobotChild(settings, stderr);
-    this.#robots.started(it, child);
-    void child.exited.then((exit) => this.#exited(it, child, exit));
+    this.#robots.started(record, child);
+    void child.exited.then((exit) => this.#exited(record, child, exit));
     logger.debug({ event: "robot-spawned", robot, generation, pid: child.pid });
-    await this.#enter(child, "running");
+    await this.#updateRoster(child, "running");
     if (generation > 1) await this.#report(robot, generation, "restarted");
   }
 
-  async #exited(it: HostedRobot<RobotChild>, child: RobotChild, exit: ChildExit): Promise<void> {
-    // Unless asked to, robots end so only when they have seen the end of the run.
-    if (exit.code === EXIT_STOPPED && it.state === "running") this.#robots.end();
-    if (exit.code === EXIT_OUSTED) this.#robots.lost(it.robot);
-    const next = this.#robots.exited(it, exit.livedMs);
+  async #exited(
+    record: HostedRobot<RobotChild>,
+    child: RobotChild,
+    exit: ChildExit,
+  ): Promise<void> {
+    // A robot only exits cleanly on its own after seeing the run end.
+    if (exit.code === EXIT_STOPPED && record.state === "running") this.#robots.end();
+    if (exit.code === EXIT_SUPERSEDED) this.#robots.leaseLost(record.robot);
+    const next = this.#robots.exited(record, exit.uptimeMs);
     if (next === undefined) return;
-    const { code, signal, livedMs } = exit;
-    const facts = {
-      robot: it.robot,
+    const { code, signal, uptimeMs } = exit;
+    const logFields = {
+      robot: record.robot,
       generation: child.generation,
       code,
       signal,
-      livedMs: Math.round(livedMs),
+      uptimeMs: Math.round(uptimeMs),
     };
     const state = next === "failed" ? next : "restarting";
-    if (next === "failed") this.#options.logger.error({ event: "robot-given-up", ...facts });
-    else this.#options.logger.info({ event: "robot-ended", ...facts, delayMs: next });
-    void this.#report(it.robot, child.generation, "died", signal ?? `exit code ${code}`).catch(
+    if (next === "failed") this.#options.logger.error({ event: "robot-given-up", ...logFields });
+    else this.#options.logger.info({ event: "robot-ended", ...logFields, delayMs: next });
+    void this.#report(record.robot, child.generation, "died", signal ?? `exit code ${code}`).catch(
       () => {},
     );
-    // If Redis is away, the robot is later found without a lease.
-    await this.#enter(child, state).catch(() => {});
-    if (next === "failed") await this.#leases.release(it.robot, this.#id).catch(() => {});
+    // If Redis is unavailable, a host will adopt the robot once its lease expires.
+    await this.#updateRoster(child, state).catch(() => {});
+    if (next === "failed") await this.#leases.release(record.robot, this.#id).catch(() => {});
   }
 
-  async #pulse(keeper: LeaseKeeper): Promise<void> {
-    const { state, epoch, robots } = await this.#store.pulse();
+  async #poll(keeper: LeaseKeeper): Promise<void> {
+    const { state, epoch, robots } = await this.#store.poll();
     if (hasEnded(state)) {
       this.#robots.end();
       this.#ended.resolve();
@@ -249,56 +255,59 @@ export class Host {
     }
     if (this.#closed) return;
     if (this.#store.hasLostData(epoch)) await this.#restoreAfterDataLoss();
-    await keeper.keep();
+    await keeper.refresh();
     await this.#balance(robots);
     await this.#adopt(robots);
   }
 
   async #restoreAfterDataLoss(): Promise<void> {
-    // Robots that exit as if asked to have seen the end of the run.
+    // If a robot saw the run end, do not restore the run as still running.
     const state = this.#robots.isOver ? "won" : "running";
     await this.#store.restore({ ...this.#run, state }, this.#robots.shares, async () => {
-      for (const child of this.#robots.children) await this.#enter(child, "running");
+      for (const child of this.#robots.children) await this.#updateRoster(child, "running");
     });
   }
 
-  #obey(command: ControlCommand): void {
+  #onCommand(command: ControlCommand): void {
     if (!this.execute(command)) return;
-    this.#options.logger.info({ event: `${command.command}-obeyed`, robot: command.robot });
+    this.#options.logger.info({ event: `${command.command}-executed`, robot: command.robot });
   }
 
   /** Computes this host's fair share, and moves surplus robots to other hosts. */
   async #balance(robots: readonly RobotId[]): Promise<void> {
     const hosts = await this.#registry.announce(monotonicNowMs());
-    // After a data loss Redis lists too few.
-    const places = Math.max(robots.length, this.#run.config.robots);
-    const share = fairShares(hosts, places).get(this.#id) ?? 0;
+    // After data loss, Redis may list fewer robots than the run has.
+    const slots = Math.max(robots.length, this.#run.config.robots);
+    const share = fairShares(hosts, slots).get(this.#id) ?? 0;
     const robot = this.#robots.balance(share);
     if (robot) this.#options.logger.info({ event: "robot-leaving", robot, share });
   }
 
-  /** Releases a robot and requests its start by any host with room. */
-  async #giveAway(robot: RobotId): Promise<void> {
+  /** Releases a robot's lease and enqueues a start job for any host with spare capacity. */
+  async #requeue(robot: RobotId): Promise<void> {
     try {
       await this.#leases.release(robot, this.#id);
       await this.#queue!.ensure([robot]);
     } catch (error) {
-      // If Redis is away, the robot is later found without a lease.
-      this.#options.logger.debug({ event: "robot-not-asked-for", robot, error: String(error) });
+      // If Redis is unavailable, a host will adopt the robot once its lease expires.
+      this.#options.logger.debug({ event: "robot-requeue-failed", robot, error: String(error) });
     }
   }
 
-  /** Requests the start of robots that have had no lease for a while, if there is room here. */
+  /**
+   * Enqueues start jobs for robots that have had no lease for a while, if this host has spare
+   * capacity.
+   */
   async #adopt(robots: readonly RobotId[]): Promise<void> {
-    if (this.#robots.room <= 0) return;
+    if (this.#robots.spareCapacity <= 0) return;
     const abandoned = this.#robots.abandoned(await this.#leases.holders(robots));
     if (abandoned.length === 0) return;
     const roster = await this.#store.roster();
-    const wanted = abandoned.filter((robot) => roster.get(robot)?.state !== "failed");
-    if (wanted.length > 0) await this.#queue!.ensure(wanted);
+    const restartable = abandoned.filter((robot) => roster.get(robot)?.state !== "failed");
+    if (restartable.length > 0) await this.#queue!.ensure(restartable);
   }
 
-  async #enter(child: RobotChild, state: RosterEntry["state"]): Promise<void> {
+  async #updateRoster(child: RobotChild, state: RosterEntry["state"]): Promise<void> {
     const { pid, generation, robot } = child;
     await this.#store.setRoster(robot, { host: this.#options.name, pid, generation, state });
   }

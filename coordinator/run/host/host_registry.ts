@@ -1,11 +1,11 @@
 /**
- * The hosts of a run, as they announce themselves.
+ * Tracks the hosts of a run through heartbeats in a Redis hash.
  *
  * @module
  */
 import type { Redis } from "ioredis";
 import type { HostLoad } from "../policy/fair_share.ts";
-import { LivingHosts } from "../policy/living_hosts.ts";
+import { HostLiveness } from "../policy/host_liveness.ts";
 import { execAll } from "../../../robots/redis/pipeline.ts";
 import type { RunKeys } from "../../../robots/redis/keys.ts";
 import { LEASE_MS } from "./leases.ts";
@@ -13,37 +13,40 @@ import { LEASE_MS } from "./leases.ts";
 export class HostRegistry {
   readonly #redis: Redis;
   readonly #keys: RunKeys;
-  readonly #me: HostLoad;
-  readonly #hosts = new LivingHosts(LEASE_MS);
+  readonly #self: HostLoad;
+  readonly #hosts = new HostLiveness(LEASE_MS);
   #beat = 0;
 
-  constructor(redis: Redis, keys: RunKeys, me: HostLoad) {
+  constructor(redis: Redis, keys: RunKeys, self: HostLoad) {
     this.#redis = redis;
     this.#keys = keys;
-    this.#me = me;
+    this.#self = self;
   }
 
-  /** Sends a heartbeat; returns all hosts that are alive, this one included. */
+  /** Sends a heartbeat and returns all live hosts, including this one. */
   async announce(nowMs: number): Promise<HostLoad[]> {
     this.#beat += 1;
-    const { id, capacity } = this.#me;
-    const mine = JSON.stringify({ capacity, beat: this.#beat });
+    const { id, capacity } = this.#self;
+    const heartbeat = JSON.stringify({ capacity, beat: this.#beat });
     const [, announced] = await execAll(
-      this.#redis.pipeline().hset(this.#keys.hosts, id, mine).hgetall(this.#keys.hosts),
+      this.#redis.pipeline().hset(this.#keys.hosts, id, heartbeat).hgetall(this.#keys.hosts),
     );
-    const living: HostLoad[] = [];
+    const alive: HostLoad[] = [];
     const dead: string[] = [];
     for (const [host, json] of Object.entries(announced as Record<string, string>)) {
-      const { capacity: room, beat } = JSON.parse(json) as { capacity: number; beat: number };
-      if (this.#hosts.generations(host, beat, nowMs)) living.push({ id: host, capacity: room });
+      const { capacity: hostCapacity, beat } = JSON.parse(json) as {
+        capacity: number;
+        beat: number;
+      };
+      if (this.#hosts.isAlive(host, beat, nowMs)) alive.push({ id: host, capacity: hostCapacity });
       else dead.push(host);
     }
-    // A host that was only slow comes back with its next heartbeat.
+    // A host that was merely slow re-registers with its next heartbeat.
     if (dead.length > 0) await this.#redis.hdel(this.#keys.hosts, ...dead);
-    return living;
+    return alive;
   }
 
-  async withdraw(): Promise<void> {
-    await this.#redis.hdel(this.#keys.hosts, this.#me.id);
+  async deregister(): Promise<void> {
+    await this.#redis.hdel(this.#keys.hosts, this.#self.id);
   }
 }

@@ -4,15 +4,15 @@
  * @module
  */
 
-/** The holder that this process is. */
+/** Returns the holder name of this process. */
 export function ownHolder(hostName: string): string {
   return `${hostName}/${process.pid}`;
 }
 
 /**
- * Whether `holder` was a process of this machine and has ended. Always `false` for other machines.
+ * Checks whether `holder` is a local process that has exited. Always `false` for other machines.
  */
-export function isDeadHere(holder: string, hostName: string): boolean {
+export function isDeadLocalProcess(holder: string, hostName: string): boolean {
   const end = holder.lastIndexOf("/");
   const pid = Number(holder.slice(end + 1));
   if (holder.slice(0, end) !== hostName || !Number.isSafeInteger(pid) || pid <= 0) return false;
@@ -20,7 +20,7 @@ export function isDeadHere(holder: string, hostName: string): boolean {
     process.kill(pid, 0);
     return false;
   } catch (error) {
-    // EPERM: it runs as another user.
+    // EPERM means that the process exists but belongs to another user.
     return (error as NodeJS.ErrnoException).code === "ESRCH";
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Keeps the leases of robots while they run here, and passes on the commands sent to them: what a
- * host and a standalone robot have in common.
+ * Renews the leases of local robots and dispatches control commands. Shared by hosts and standalone
+ * robots.
  *
  * @module
  */
@@ -12,36 +12,37 @@ import { type Leases, RENEW_MS } from "./leases.ts";
 import type { RunStore } from "../../../robots/redis/run_store.ts";
 
 /** How often leases are renewed and commands are read. */
-const PULSE_MS = RENEW_MS / 2;
+const POLL_MS = RENEW_MS / 2;
 
-/** How much longer than the run's own limit its end is waited for. */
-const OVERTIME_MS = 10_000;
+/** Grace period after the run's timeout before the run is considered overdue. */
+const GRACE_MS = 10_000;
 
 export interface LeaseKeeperOptions {
   readonly store: RunStore;
   readonly leases: Leases;
   readonly holder: string;
-  /** The run's own limit, milliseconds. */
+  /** The run's timeout in milliseconds. */
   readonly timeoutMs: number;
   readonly logger: Logger;
-  /** Robots whose leases are kept now. */
+  /** Returns the robots whose leases should be renewed. */
   readonly robots: () => readonly RobotId[];
   readonly execute: (command: ControlCommand) => unknown;
-  /** Another process holds this robot's lease now: the copy here must end. */
-  readonly lost: (robot: RobotId) => unknown;
-  /** The run should have ended long ago; called at each pulse from then on. */
-  readonly overdue: () => void;
-  /** What a pulse does. @default {@linkcode LeaseKeeper.keep} */
-  readonly pulse?: () => Promise<void>;
+  /** Called when another process has taken a robot's lease. The local instance must exit. */
+  readonly onLeaseLost: (robot: RobotId) => unknown;
+  /** Called on every poll once the run has exceeded its timeout and the grace period. */
+  readonly onOverdue: () => void;
+  /** The work to do on each poll. @default {@linkcode LeaseKeeper.refresh} */
+  readonly poll?: () => Promise<void>;
 }
 
 export class LeaseKeeper {
   readonly #options: LeaseKeeperOptions;
   readonly #control: ControlReader;
-  // Since it joined, not since the run began: clocks of two machines need not agree.
+  // The timeout is measured from joining, because the run's start time comes from another machine's
+  // clock.
   readonly #joinedMs = monotonicNowMs();
   #timer: NodeJS.Timeout | undefined;
-  #pulsing = false;
+  #polling = false;
 
   constructor(options: LeaseKeeperOptions) {
     this.#options = options;
@@ -49,32 +50,32 @@ export class LeaseKeeper {
   }
 
   start(): void {
-    this.#timer = setInterval(() => void this.#pulse(), PULSE_MS);
+    this.#timer = setInterval(() => void this.#poll(), POLL_MS);
   }
 
   close(): void {
     clearInterval(this.#timer);
   }
 
-  /** Executes the commands sent since the first call, and renews the leases. */
-  async keep(): Promise<void> {
-    const { leases, holder, robots, execute, lost } = this.#options;
+  /** Executes the commands sent since the previous call and renews the leases. */
+  async refresh(): Promise<void> {
+    const { leases, holder, robots, execute, onLeaseLost } = this.#options;
     for (const command of await this.#control.read()) await execute(command);
-    const kept = new Map(robots().map((robot) => [robot, holder]));
-    for (const robot of await leases.renew(kept)) await lost(robot);
+    const held = new Map(robots().map((robot) => [robot, holder]));
+    for (const robot of await leases.renew(held)) await onLeaseLost(robot);
   }
 
-  async #pulse(): Promise<void> {
-    if (this.#pulsing) return;
-    this.#pulsing = true;
-    const { timeoutMs, logger, overdue, pulse = () => this.keep() } = this.#options;
+  async #poll(): Promise<void> {
+    if (this.#polling) return;
+    this.#polling = true;
+    const { timeoutMs, logger, onOverdue, poll = () => this.refresh() } = this.#options;
     try {
-      await pulse();
+      await poll();
     } catch (error) {
-      logger.debug({ event: "pulse-failed", error: String(error) });
+      logger.debug({ event: "poll-failed", error: String(error) });
     } finally {
-      this.#pulsing = false;
-      if (monotonicNowMs() > this.#joinedMs + timeoutMs + OVERTIME_MS) overdue();
+      this.#polling = false;
+      if (monotonicNowMs() > this.#joinedMs + timeoutMs + GRACE_MS) onOverdue();
     }
   }
 }

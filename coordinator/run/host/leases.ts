@@ -1,5 +1,5 @@
 /**
- * Leases: which process runs a robot. A lease that is not renewed in time expires.
+ * Leases record which process runs each robot. They expire unless renewed.
  *
  * @module
  */
@@ -8,13 +8,15 @@ import type { RobotId } from "../../../robots/engine/ids.ts";
 import { execAll } from "../../../robots/redis/pipeline.ts";
 import type { RunKeys } from "../../../robots/redis/keys.ts";
 
-/** How long a lease lasts without renewal, and so how long a dead host's robots are down. */
+/** Lease TTL, which determines how long a dead host's robots stay down. */
 export const LEASE_MS = 3000;
 
-/** How often a lease must be renewed at least: that leaves five chances before it is lost. */
+/** Maximum renewal interval. It allows five attempts before a lease expires. */
 export const RENEW_MS = 500;
 
-/** Extends a lease that is ours or has expired; 0 if another process holds it. */
+/**
+ * Extends the caller's lease or reacquires an expired one. Returns 0 if another process holds it.
+ */
 const RENEW_SCRIPT = `
 local holder = redis.call('GET', KEYS[1])
 if holder == false or holder == ARGV[1] then
@@ -36,7 +38,7 @@ export class Leases {
     this.#keys = keys;
   }
 
-  /** Acquires a free lease. After a lost reply it can be called again. */
+  /** Acquires a lease if it is free. Safe to retry after a lost reply. */
   async acquire(robot: RobotId, holder: string): Promise<boolean> {
     const key = this.#keys.lease(robot);
     if ((await this.#redis.set(key, holder, "PX", LEASE_MS, "NX")) === "OK") return true;
@@ -59,7 +61,7 @@ export class Leases {
     await this.#redis.eval(RELEASE_SCRIPT, 1, this.#keys.lease(robot), holder);
   }
 
-  /** The holder of each robot's lease; `undefined` where it is free. */
+  /** Returns the holder of each robot's lease, or `undefined` for a free lease. */
   async holders(robots: readonly RobotId[]): Promise<Map<RobotId, string | undefined>> {
     if (robots.length === 0) return new Map();
     const pipeline = this.#redis.pipeline();

@@ -6,7 +6,10 @@
 import { spawn } from "node:child_process";
 import { signalProcess } from "../../../robots/platform/signal_process.ts";
 
-/** Resumes a process when its own stdin ends, which it does when the pausing process dies. */
+/**
+ * Guard script that sends SIGCONT when its stdin closes, which happens when the pausing process
+ * dies.
+ */
 const WAKE = 'read _; kill -CONT "$1"';
 
 const STOP_AND_WAKE = 'kill -STOP "$1"; sleep "$2"; kill -CONT "$1"';
@@ -16,7 +19,7 @@ export function pauseUntilClosed(pid: number): () => void {
   const guard = spawn("sh", ["-c", WAKE, "sh", String(pid)], {
     stdio: ["pipe", "ignore", "ignore"],
   });
-  // Not before the guard runs: this process may die at any moment.
+  // Wait until the guard is running, because this process could die at any moment.
   guard.once("spawn", () => signalProcess(pid, "SIGSTOP"));
   guard.on("error", () => {});
   guard.stdin.on("error", () => {});
@@ -27,7 +30,7 @@ export function pauseUntilClosed(pid: number): () => void {
     ended = true;
     guard.removeAllListeners("spawn");
     signalProcess(pid, "SIGCONT");
-    // It must not end the next pause.
+    // Kill the guard so that its SIGCONT cannot cut a later pause short.
     guard.kill("SIGKILL");
     guard.stdin.destroy();
   };

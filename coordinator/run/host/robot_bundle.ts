@@ -1,6 +1,6 @@
 /**
- * The robot's program as one JavaScript file, kept in `.cache/robot`: Node starts it in two thirds
- * of the time that a hundred modules take. Only a shortcut: without it robots start from source.
+ * Bundles the robot program into one JavaScript file in `.cache/robot`, which cuts startup time by
+ * a third. This is only an optimization: without a bundle, robots start from source.
  *
  * @module
  */
@@ -9,37 +9,39 @@ import { existsSync, readdirSync, statSync } from "node:fs";
 import { mkdir, readdir, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
-/** What a bundle is made of: these folders… */
+/** Source directories included in the bundle's fingerprint. */
 const DIRECTORIES = ["robots", "proto/gen"];
 
-/** …and packages: npm writes this when it has installed any. */
+/** npm rewrites this file on every install, so it reveals dependency changes. */
 const INSTALLED = "node_modules/.package-lock.json";
 
 const ENTRY = "robots/main.ts";
 
 export class RobotBundle {
-  /** Where the bundle of the sources is, or would be: its name tells them apart. */
+  /**
+   * Path of the bundle, which may not exist yet. The file name is the fingerprint of the sources.
+   */
   readonly path: string;
   readonly #root: string;
   readonly #directory: string;
   #building: Promise<void> | undefined;
 
-  /** @param root The repository; its files must not change any more to count. */
+  /** @param root The repository root. Source changes after construction are not detected. */
   constructor(root: string) {
     this.#root = root;
     this.#directory = join(root, ".cache", "robot");
     this.path = join(this.#directory, `${fingerprint(root)}.mjs`);
   }
 
-  /** Whether it is there; somebody with other sources may remove it at any time. */
+  /** Whether the bundle exists. A process with different sources may delete it at any time. */
   get exists(): boolean {
     return existsSync(this.path);
   }
 
   /**
-   * Builds it, unless it is there or being built.
+   * Builds the bundle unless it exists or is being built.
    *
-   * @throws Error (as rejection) when there is no bundler, or it or the folder refuses.
+   * @throws Error if the bundler is missing or fails, or the cache directory is not writable.
    */
   build(): Promise<void> {
     if (this.exists) return Promise.resolve();
@@ -52,7 +54,7 @@ export class RobotBundle {
   async #build(): Promise<void> {
     const code = await bundle(join(this.#root, ENTRY));
     await mkdir(this.#directory, { recursive: true });
-    // Whole or not at all, whoever else builds it now.
+    // Write atomically, since another process may be building the same bundle.
     const temporary = `${this.path}.${randomUUID()}.tmp`;
     try {
       await writeFile(temporary, code);
@@ -60,11 +62,11 @@ export class RobotBundle {
     } finally {
       await rm(temporary, { force: true });
     }
-    await this.#removeOthers();
+    await this.#removeStale();
   }
 
-  /** Bundles of sources that are no more. */
-  async #removeOthers(): Promise<void> {
+  /** Deletes bundles built from other versions of the sources. */
+  async #removeStale(): Promise<void> {
     for (const name of await readdir(this.#directory)) {
       const path = join(this.#directory, name);
       if (name.endsWith(".mjs") && path !== this.path) await rm(path, { force: true });
@@ -72,7 +74,7 @@ export class RobotBundle {
   }
 }
 
-/** Changes when any source does, as far as time and size tell. */
+/** Hashes the path, size and modification time of every source file. */
 function fingerprint(root: string): string {
   const paths = DIRECTORIES.flatMap((directory) =>
     readdirSync(join(root, directory), { recursive: true, withFileTypes: true })
@@ -87,9 +89,9 @@ function fingerprint(root: string): string {
   return hash.digest("hex").slice(0, 16);
 }
 
-/** The code of `entry` with everything that it imports, except what Node brings. */
+/** Bundles `entry` and all its imports except Node built-ins. */
 async function bundle(entry: string): Promise<string> {
-  // Loaded only here: most hosts find the bundle ready.
+  // Import lazily, since the bundle usually exists already.
   const { build } = await import("rolldown");
   const { output } = await build({
     input: entry,
@@ -97,15 +99,17 @@ async function bundle(entry: string): Promise<string> {
     write: false,
     logLevel: "silent",
     output: { format: "esm", codeSplitting: false },
-    plugins: [{ name: "hearsay", transform: { filter: OWN_PLACE, handler: refuse } }],
+    plugins: [
+      { name: "hearsay", transform: { filter: USES_IMPORT_META, handler: rejectImportMeta } },
+    ],
   });
   if (output.length !== 1) throw new Error(`cannot bundle into one file: got ${output.length}`);
   return output[0].code;
 }
 
-/** Our own code that asks where it is: in the bundle the answer would be another. */
-const OWN_PLACE = { id: /\.ts$/, code: "import.meta." };
+/** Matches project code that uses `import.meta`, whose paths would be wrong inside the bundle. */
+const USES_IMPORT_META = { id: /\.ts$/, code: "import.meta." };
 
-function refuse(_code: string, id: string): never {
+function rejectImportMeta(_code: string, id: string): never {
   throw new Error(`cannot bundle ${id} because it uses import.meta`);
 }

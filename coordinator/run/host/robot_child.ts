@@ -1,5 +1,5 @@
 /**
- * One robot process, seen from its host.
+ * A host's handle to a robot child process.
  *
  * @module
  */
@@ -8,34 +8,34 @@ import type { RobotId } from "../../../robots/engine/ids.ts";
 import { monotonicNowMs } from "../../../robots/platform/clock.ts";
 import { pauseUntilClosed } from "./pause.ts";
 import {
-  type ChildOrder,
+  type ChildCommand,
   type ChildSettings,
   SETTINGS_VARIABLE,
 } from "../../../robots/process/host_protocol.ts";
 import { robotProgram } from "./robot_program.ts";
 
-/** How a robot process ended. */
+/** Exit status of a robot process. */
 export interface ChildExit {
   readonly code: number | null;
   readonly signal: NodeJS.Signals | null;
-  readonly livedMs: number;
+  readonly uptimeMs: number;
 }
 
 export class RobotChild {
   readonly robot: RobotId;
   readonly generation: number;
   readonly pid: number;
-  /** Settles when the process is gone; never rejects. */
+  /** Resolves when the process exits; never rejects. */
   readonly exited: Promise<ChildExit>;
   readonly #process: ChildProcess;
   #tickPending = false;
   #pause: { readonly timer: NodeJS.Timeout; readonly end: () => void } | undefined;
 
-  /** @param stderr Where its logs go: a file descriptor, or this process's own stderr. */
+  /** @param stderr File descriptor for the robot's logs, or `inherit` for this process's stderr. */
   constructor(settings: ChildSettings, stderr: number | "inherit") {
     this.robot = settings.robot;
     this.generation = settings.generation;
-    const bornMs = monotonicNowMs();
+    const spawnedAtMs = monotonicNowMs();
     const { args, env } = robotProgram();
     this.#process = spawn(process.execPath, args, {
       env: { ...process.env, ...env, [SETTINGS_VARIABLE]: JSON.stringify(settings) },
@@ -45,7 +45,7 @@ export class RobotChild {
     this.exited = new Promise((resolve) => {
       const end = (code: number | null, signal: NodeJS.Signals | null): void => {
         this.resume();
-        resolve({ code, signal, livedMs: monotonicNowMs() - bornMs });
+        resolve({ code, signal, uptimeMs: monotonicNowMs() - spawnedAtMs });
       };
       this.#process.once("exit", end);
       this.#process.once("error", () => end(null, null));
@@ -53,25 +53,25 @@ export class RobotChild {
   }
 
   /**
-   * Relays a gossip tick, unless the robot is paused or has not taken the last one yet: ticks must
-   * not pile up.
+   * Relays a gossip tick. Skips it if the robot is paused or the previous tick is still pending, so
+   * that ticks do not pile up.
    */
   tick(): void {
     if (this.#tickPending || this.#pause !== undefined) return;
     this.#tickPending = true;
-    this.#send({ order: "tick" }, () => {
+    this.#send({ command: "tick" }, () => {
       this.#tickPending = false;
     });
   }
 
-  /** Pauses it (SIGSTOP) for `forMs`, or until {@linkcode resume}. */
+  /** Pauses the process (SIGSTOP) for `forMs` or until {@linkcode resume} is called. */
   pause(forMs: number): void {
     if (this.#pause !== undefined || this.pid === 0) return;
     const timer = setTimeout(() => this.resume(), forMs);
     this.#pause = { timer, end: pauseUntilClosed(this.pid) };
   }
 
-  /** Resumes it (SIGCONT). */
+  /** Resumes the process (SIGCONT). */
   resume(): void {
     if (this.#pause === undefined) return;
     clearTimeout(this.#pause.timer);
@@ -79,17 +79,17 @@ export class RobotChild {
     this.#pause = undefined;
   }
 
-  /** Asks it to end; resumes it first if need be. */
+  /** Asks the robot to exit, resuming it first if it is paused. */
   stop(): void {
     this.resume();
-    this.#send({ order: "stop" });
+    this.#send({ command: "stop" });
   }
 
   kill(): void {
     this.#process.kill("SIGKILL");
   }
 
-  #send(order: ChildOrder, sent: () => void = () => {}): void {
-    if (this.#process.connected) this.#process.send(order, () => sent());
+  #send(command: ChildCommand, sent: () => void = () => {}): void {
+    if (this.#process.connected) this.#process.send(command, () => sent());
   }
 }

@@ -1,5 +1,5 @@
 /**
- * Robots in the order in which people count: r2 before r10.
+ * Natural sort order for robot names: r2 before r10.
  *
  * @module
  */
@@ -7,7 +7,7 @@ import type { RobotId } from "../../../robots/engine/ids.ts";
 
 const collator = new Intl.Collator("en", { numeric: true });
 
-/** A sorted copy. */
-export function inOrder(robots: Iterable<RobotId>): RobotId[] {
+/** Returns a sorted copy of `robots`. */
+export function sortRobots(robots: Iterable<RobotId>): RobotId[] {
   return [...robots].sort(collator.compare);
 }

@@ -1,17 +1,17 @@
 /**
- * How a robot process is started.
+ * Command-line arguments and environment for spawning a robot process.
  *
  * @module
  */
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { cacheDirectory, RUNS_FROM_SOURCE } from "../../../robots/platform/cache_folder.ts";
+import { cacheDirectory, RUNS_FROM_SOURCE } from "../../../robots/platform/paths.ts";
 import { RobotBundle } from "./robot_bundle.ts";
 
 /**
- * A small heap: a robot holds little, and there may be a hundred of them. The young generation is
- * what an idle Node mostly reserves. `--optimize-for-size` would save another 5 MB of 28, and cost
- * a third more time to start. The old generation has no limit because a secret may be large.
+ * Keeps the heap small, since a machine may run a hundred robots. An idle Node process mostly
+ * reserves young-generation space. `--optimize-for-size` would save another 5 of 28 MB but slow
+ * startup by a third. Old space is unlimited because the secret may be large.
  */
 const V8_FLAGS = ["--max-semi-space-size=1"];
 
@@ -20,13 +20,13 @@ const PROGRAM = fileURLToPath(new URL("../../../robots/main.ts", import.meta.url
 let bundle: RobotBundle | undefined;
 
 /**
- * Arguments and environment for `process.execPath`. In a clone the first call begins to bundle the program
- * if need be, in the background; until that is done robots start from source.
+ * Returns the arguments and environment for `process.execPath`. In a source checkout, the first
+ * call starts bundling in the background; robots run from source until the bundle is ready.
  */
 export function robotProgram(): { args: string[]; env: Record<string, string> } {
   if (RUNS_FROM_SOURCE && bundle === undefined) {
     bundle = new RobotBundle(join(import.meta.dirname, "../../.."));
-    // Without a bundler, or where nothing can be written, they always do.
+    // If bundling fails (no bundler, read-only directory), robots keep running from source.
     bundle.build().catch(() => {});
   }
   return {

@@ -1,6 +1,6 @@
 /**
- * A robot without a host: it keeps its own lease, makes its own ticks and executes commands, until
- * the run ends or another process holds its lease.
+ * A robot without a host. It renews its own lease, schedules its own ticks and executes commands
+ * until the run ends or it loses the lease.
  *
  * @module
  */
@@ -26,8 +26,8 @@ export interface StandaloneRobotOptions {
   readonly description: RunDescription;
   /** A client for blocking reads; the robot's inbox closes it. */
   readonly blocking: Redis;
-  /** Its lease is ours already. */
-  readonly place: Slot;
+  /** The robot's slot. The caller must already hold its lease. */
+  readonly slot: Slot;
   readonly holder: string;
   readonly hostName: string;
   readonly dir: string;
@@ -37,7 +37,7 @@ export interface StandaloneRobotOptions {
 export class StandaloneRobot {
   readonly #options: StandaloneRobotOptions;
   readonly #keeper: LeaseKeeper;
-  readonly #ousted = Promise.withResolvers<InstanceEnd>();
+  readonly #superseded = Promise.withResolvers<InstanceEnd>();
   #generation = 0;
   #instance: RobotInstance | undefined;
   #ticks: Ticks | undefined;
@@ -50,47 +50,47 @@ export class StandaloneRobot {
       timeoutMs: options.description.config.timeoutMs,
       robots: () => [this.#robot],
       execute: (command) => this.#execute(command),
-      lost: () => this.#oust(),
-      overdue: () => this.#endRun(),
+      onLeaseLost: () => this.#onLeaseLost(),
+      onOverdue: () => this.#endRun(),
     });
   }
 
   get #robot(): RobotId {
-    return this.#options.place.robot;
+    return this.#options.slot.robot;
   }
 
   /**
-   * Runs until the end. After `ousted` nothing is cleaned up, because the slot belongs to another
-   * process: this one must exit at once.
+   * Runs the robot until it ends. A `superseded` result skips cleanup because another process owns
+   * the slot; the caller must exit immediately.
    *
-   * @throws Error when it cannot begin.
+   * @throws Error if the robot cannot start.
    */
-  async live(): Promise<InstanceEnd> {
-    const { store, place, logger } = this.#options;
+  async run(): Promise<InstanceEnd> {
+    const { store, slot, logger } = this.#options;
     this.#keeper.start();
     let end: InstanceEnd | undefined;
     try {
-      await this.#keeper.keep();
-      this.#generation = await store.nextGeneration(this.#robot, place.lastGeneration);
+      await this.#keeper.refresh();
+      this.#generation = await store.nextGeneration(this.#robot, slot.lastGeneration);
       await store.setRoster(this.#robot, this.#entry("running"));
-      if (this.#generation > 1) await this.#tell("restarted");
-      const instance = await this.#begin();
+      if (this.#generation > 1) await this.#report("restarted");
+      const instance = await this.#startInstance();
       logger.info({ event: "robot-joined", robot: this.#robot, generation: this.#generation });
-      end = await Promise.race([instance.ended, this.#ousted.promise]);
+      end = await Promise.race([instance.ended, this.#superseded.promise]);
       return end;
     } finally {
       this.#keeper.close();
-      if (end?.kind !== "ousted") await this.#leave();
+      if (end?.kind !== "superseded") await this.#leave();
     }
   }
 
-  /** Asks it to end. */
+  /** Asks the robot to stop. */
   stop(): void {
     this.#stopping = true;
     this.#instance?.stop();
   }
 
-  async #begin(): Promise<RobotInstance> {
+  async #startInstance(): Promise<RobotInstance> {
     const { redisUrl, store, hostName: host, dir, blocking, logger } = this.#options;
     const instance = await RobotInstance.load({
       store,
@@ -106,7 +106,8 @@ export class StandaloneRobot {
     if (!instance.usesTimer) {
       this.#ticks = new Ticks({
         prefix: store.keys.bull,
-        // Only one process at a time has the robot, so a killed one leaves nothing of its own behind.
+        // Name the queue after the robot, so that a killed process's queue is reused instead of
+        // leaked.
         queue: store.keys.ticks(this.#robot),
         everyMs: instance.gossipMs,
         redisUrl,
@@ -114,14 +115,14 @@ export class StandaloneRobot {
         onLate: () => instance.tick(),
         logger,
       });
-      // Not waited for: on a busy machine that may take longer than the run.
+      // Not awaited: on a busy machine, scheduling can take longer than the whole run.
       this.#ticks.start().catch(() => {});
     }
     if (this.#stopping) instance.stop();
     return instance;
   }
 
-  /** Frees everything and releases the slot, if Redis answers. */
+  /** Closes the robot and, if Redis is reachable, releases its slot. */
   async #leave(): Promise<void> {
     const { store, leases, holder, logger } = this.#options;
     await Promise.all([this.#ticks?.close(), this.#instance?.close()]);
@@ -129,29 +130,32 @@ export class StandaloneRobot {
       if (this.#generation > 0) await store.setRoster(this.#robot, this.#entry("stopped"));
       await leases.release(this.#robot, holder);
     } catch (error) {
-      logger.debug({ event: "place-not-released", error: String(error) });
+      logger.debug({ event: "slot-not-released", error: String(error) });
     }
   }
 
-  async #oust(): Promise<void> {
+  async #onLeaseLost(): Promise<void> {
     const holders = await this.#options.leases.holders([this.#robot]).catch(() => undefined);
-    this.#ousted.resolve({ kind: "ousted", by: holders?.get(this.#robot) ?? "another process" });
+    this.#superseded.resolve({
+      kind: "superseded",
+      by: holders?.get(this.#robot) ?? "another process",
+    });
   }
 
   async #execute({ command, robot, forMs = 0, reason }: ControlCommand): Promise<void> {
-    // A paused process reads no commands: its pause ends by itself.
+    // Ignore `resume`: a paused process cannot read commands, so a timer ends its pause.
     if (robot !== this.#robot || command === "resume") return;
-    if (reason !== undefined) await this.#tell("faulted", reason).catch(() => {});
+    if (reason !== undefined) await this.#report("faulted", reason).catch(() => {});
     if (command === "kill") process.kill(process.pid, "SIGKILL");
     else pauseSelf(forMs);
   }
 
-  /** The process that began the run may be gone for good. */
+  /** Fails an overdue run, since its coordinator has probably died. */
   #endRun(): void {
     if (this.#stopping) return;
     const { description, store, logger } = this.#options;
     logger.warn({ event: "run-overdue", robot: this.#robot });
-    const reason = `nobody ended it within ${description.config.timeoutMs} ms`;
+    const reason = `the coordinator did not end the run within ${description.config.timeoutMs} ms`;
     void store.end("failed", { reason }).catch(() => {});
     this.stop();
   }
@@ -160,7 +164,7 @@ export class StandaloneRobot {
     return { host: this.#options.hostName, pid: process.pid, generation: this.#generation, state };
   }
 
-  async #tell(kind: "restarted" | "faulted", reason = ""): Promise<void> {
+  async #report(kind: "restarted" | "faulted", reason = ""): Promise<void> {
     const { store, hostName } = this.#options;
     const instance = { robot: this.#robot, generation: this.#generation, host: hostName };
     const event = { kind, ...instance, count: 1, atMs: monotonicNowMs(), reason };

@@ -1,11 +1,11 @@
 /**
- * Hands one tick on to many robots, evenly over the period, so that they do not all gossip at once
- * and the lateness of the tick does not reach them.
+ * Relays one tick to many robots, spread evenly over the interval. This keeps them from gossiping
+ * simultaneously and absorbs jitter in the tick's arrival.
  *
  * @module
  */
 
-/** A tick may be this late before its robots feel it. */
+/** How late a tick can arrive without delaying any robot. */
 export const SLACK_MS = 15;
 
 export class TickRelay<Robot> {
@@ -18,10 +18,10 @@ export class TickRelay<Robot> {
   }
 
   /**
-   * Ticks each of `robots` once within the period that follows.
+   * Ticks each robot once during the next interval.
    *
-   * @param dueAtMs When the tick should have come, milliseconds since the Unix epoch.
-   * @param nowMs When it came.
+   * @param dueAtMs Scheduled time of the tick, in milliseconds since the Unix epoch.
+   * @param nowMs Actual arrival time.
    */
   spread(robots: readonly Robot[], dueAtMs: number, periodMs: number, nowMs = Date.now()): void {
     if (this.#closed) return;

@@ -8,11 +8,11 @@ import { seededRandom } from "../../../robots/engine/random.ts";
 import type { HearsayEvent } from "../../../robots/runtime/events.ts";
 import { FaultNemesis, type FaultNemesisOptions } from "./planned_faults.ts";
 import type { Host } from "../host/host.ts";
-import { startNemesis } from "./random_kills.ts";
+import { startRandomKills } from "./random_kills.ts";
 import { type ControlCommand, sendControl } from "../host/control.ts";
 
-export interface NemesesOptions extends Omit<FaultNemesisOptions, "obey"> {
-  /** This process's own, which executes commands at once. */
+export interface NemesesOptions extends Omit<FaultNemesisOptions, "executeLocally"> {
+  /** The host in this process, if any. Commands for its robots bypass Redis. */
   readonly host: Host | undefined;
   readonly killEveryMs: number | undefined;
 }
@@ -24,41 +24,44 @@ export class Nemeses {
 
   constructor(options: NemesesOptions) {
     this.#options = options;
-    this.#faults = new FaultNemesis({ ...options, obey: (command) => this.#obey(command) });
+    this.#faults = new FaultNemesis({
+      ...options,
+      executeLocally: (command) => this.#executeLocally(command),
+    });
   }
 
-  /** How often the winner key was deleted. */
-  get forgotClaims(): number {
-    return this.#faults.forgotClaims;
+  /** Number of times the winner key was deleted. */
+  get deletedClaims(): number {
+    return this.#faults.deletedClaims;
   }
 
   start(): void {
     const { killEveryMs: everyMs, host, store, config } = this.#options;
     this.#faults.start();
     if (everyMs === undefined) return;
-    this.#stopKilling = startNemesis({
+    this.#stopKilling = startRandomKills({
       everyMs,
       random: seededRandom(`${config.seed}:nemesis`),
       victims: async () => host?.robots ?? [...(await store.roster()).keys()],
       kill: async (robot) => {
         const command = { command: "kill", robot } as const;
-        if (!this.#obey(command)) await sendControl(store.redis, store.keys, command);
+        if (!this.#executeLocally(command)) await sendControl(store.redis, store.keys, command);
       },
     });
   }
 
   /** Must be called with every event of the run. */
-  heard(event: HearsayEvent): void {
-    this.#faults.heard(event);
+  onEvent(event: HearsayEvent): void {
+    this.#faults.onEvent(event);
   }
 
-  /** Settles when nothing is under way any more. Idempotent. */
+  /** Stops injecting faults and waits for any injection in progress. Idempotent. */
   async stop(): Promise<void> {
     this.#stopKilling?.();
     await this.#faults.stop();
   }
 
-  #obey(command: ControlCommand): boolean {
+  #executeLocally(command: ControlCommand): boolean {
     return this.#options.host?.execute(command) ?? false;
   }
 }

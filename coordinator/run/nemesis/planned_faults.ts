@@ -1,12 +1,12 @@
 /**
- * Injects the scheduled faults of the plan in force from outside: kills and pauses processes,
- * deletes shares and claims. The process that executes a command reports that its rule fired.
+ * Injects the active plan's scheduled faults from outside the robots: kills and pauses processes,
+ * and deletes shares and claims. The process that executes a command reports that the rule fired.
  *
  * @module
  */
 import { isRobotId, type RobotId } from "../../../robots/engine/ids.ts";
 import { describeRule } from "../../../robots/faults/describe.ts";
-import { LifecycleFaults } from "../../../robots/faults/life_faults.ts";
+import { LifecycleFaults } from "../../../robots/faults/lifecycle_faults.ts";
 import { type FaultPlan, NO_FAULTS } from "../../../robots/faults/plan.ts";
 import {
   type ProcessFault,
@@ -16,8 +16,8 @@ import {
 import { monotonicNowMs } from "../../../robots/platform/clock.ts";
 import type { HearsayEvent } from "../../../robots/runtime/events.ts";
 import type { Logger } from "../../../robots/platform/logger.ts";
-import { mayForget } from "../policy/share_redundancy.ts";
-import { placeNames, robotsInOrder } from "../../../robots/redis/robot_names.ts";
+import { isShareRedundant } from "../policy/share_redundancy.ts";
+import { slotNames, robotsInOrder } from "../../../robots/redis/robot_names.ts";
 import { type ControlCommand, sendControl } from "../host/control.ts";
 import { appendEvents } from "../../../robots/redis/event_stream.ts";
 import { execAll } from "../../../robots/redis/pipeline.ts";
@@ -25,25 +25,25 @@ import type { RunStore } from "../../../robots/redis/run_store.ts";
 import type { RunConfig } from "../../../robots/redis/run_config.ts";
 import { readWinner } from "../../../robots/redis/winner_key.ts";
 
-const BEAT_MS = 50;
+const TICK_MS = 50;
 
-/** Checks between two reads of the plan, so that it reads it as often as robots do. */
-const BEATS_PER_LOOK = 5;
+/** Ticks between polls of the plan, chosen to match the robots' polling interval. */
+const TICKS_PER_PLAN_POLL = 5;
 
 export interface FaultNemesisOptions {
   readonly store: RunStore;
   readonly config: RunConfig;
-  /** As `RunDescription` has it. */
+  /** Start time of the run; see `RunDescription`. */
   readonly startedAtMs: number;
-  /** Has a command obeyed by this process; `false` when the robot does not run here. */
-  readonly obey: (command: ControlCommand) => boolean;
-  /** A robot's share is lost for good and must not be restored. */
-  readonly forgot: (robot: RobotId) => void;
+  /** Executes a command in this process. Returns `false` if the robot runs elsewhere. */
+  readonly executeLocally: (command: ControlCommand) => boolean;
+  /** Called when a robot's share is permanently deleted and must not be restored. */
+  readonly onShareDeleted: (robot: RobotId) => void;
   readonly logger: Logger;
 }
 
-/** The next death of a robot in a crash loop. */
-interface DueDeath {
+/** The next scheduled crash of a robot in a crash loop. */
+interface ScheduledCrash {
   readonly atMs: number;
   readonly robot: RobotId;
   readonly generation: number;
@@ -56,44 +56,44 @@ export class FaultNemesis {
   #version: string | undefined;
   #plan: FaultPlan = NO_FAULTS;
   #robots: readonly RobotId[];
-  #strikers: readonly RuleSchedule[] = [];
+  #schedules: readonly RuleSchedule[] = [];
   #loops: LifecycleFaults | undefined;
-  /** The rule that a crash loop's next death comes of. */
-  #looping = 0;
-  #deaths: DueDeath[] = [];
-  /** Until when robots stand still or are down, since the run's start. */
+  /** Index of the crash-loop rule that fired most recently. */
+  #crashLoopRule = 0;
+  #crashes: ScheduledCrash[] = [];
+  /** When each robot's pause or downtime ends, in milliseconds since the run started. */
   readonly #paused = new Map<RobotId, number>();
   readonly #down = new Map<RobotId, number>();
   readonly #generations = new Map<string, number>();
-  /** Up to here everything that was due has been done. */
+  /** All faults scheduled up to this time have been processed. */
   #doneMs = 0;
-  #beats = 0;
-  #forgotClaims = 0;
+  #ticks = 0;
+  #deletedClaims = 0;
   #timer: NodeJS.Timeout | undefined;
-  #beating: Promise<void> | undefined;
+  #pendingTick: Promise<void> | undefined;
 
   constructor(options: FaultNemesisOptions) {
     this.#options = options;
-    this.#robots = placeNames(options.config.robots);
+    this.#robots = slotNames(options.config.robots);
   }
 
-  /** How often the winner key was deleted. */
-  get forgotClaims(): number {
-    return this.#forgotClaims;
+  /** Number of times the winner key was deleted. */
+  get deletedClaims(): number {
+    return this.#deletedClaims;
   }
 
   start(): void {
-    this.#timer = setInterval(() => this.#beat(), BEAT_MS);
+    this.#timer = setInterval(() => this.#tick(), TICK_MS);
   }
 
-  /** Strikes no more; settles when the strike under way is over. */
+  /** Stops injecting faults and waits for any injection in progress. */
   async stop(): Promise<void> {
     clearInterval(this.#timer);
-    await this.#beating;
+    await this.#pendingTick;
   }
 
-  /** Notices restarts, after which a crash loop kills again. */
-  heard({ kind, robot, generation }: HearsayEvent): void {
+  /** Schedules the next crash when a robot in a crash loop starts. */
+  onEvent({ kind, robot, generation }: HearsayEvent): void {
     if (
       kind !== "started" ||
       !generation ||
@@ -102,42 +102,42 @@ export class FaultNemesis {
     )
       return;
     this.#generations.set(robot, generation);
-    const place = this.#robots.indexOf(robot);
+    const slot = this.#robots.indexOf(robot);
     const sinceMs = this.#sinceStartMs();
-    const death = place < 0 ? undefined : this.#loops?.deathAfterStart(place, sinceMs);
-    if (death === undefined) return;
-    const { afterMs, downMs } = death;
-    const reason = describeRule(this.#plan.rules[this.#looping]!);
-    this.#deaths.push({ atMs: sinceMs + afterMs, robot, generation, downMs, reason });
+    const crash = slot < 0 ? undefined : this.#loops?.crashAfterStart(slot, sinceMs);
+    if (crash === undefined) return;
+    const { afterMs, downMs } = crash;
+    const reason = describeRule(this.#plan.rules[this.#crashLoopRule]!);
+    this.#crashes.push({ atMs: sinceMs + afterMs, robot, generation, downMs, reason });
   }
 
-  #beat(): void {
-    this.#beating ??= this.#perform()
+  #tick(): void {
+    this.#pendingTick ??= this.#injectDueFaults()
       .catch((error: unknown) => {
         this.#options.logger.debug({ event: "nemesis-failed", error: String(error) });
       })
       .finally(() => {
-        this.#beating = undefined;
+        this.#pendingTick = undefined;
       });
   }
 
-  async #perform(): Promise<void> {
-    if (this.#beats++ % BEATS_PER_LOOK === 0) await this.#lookAtPlan();
+  async #injectDueFaults(): Promise<void> {
+    if (this.#ticks++ % TICKS_PER_PLAN_POLL === 0) await this.#pollPlan();
     const fromMs = this.#doneMs;
     const untilMs = this.#sinceStartMs();
-    // What fails is not tried again: another strike will come.
+    // Failed injections are not retried, since the schedule will produce more.
     this.#doneMs = untilMs;
-    for (const striker of this.#strikers) {
-      for (const strike of striker.schedule.between(fromMs, untilMs)) {
-        await this.#strike(striker, strike);
+    for (const ruleSchedule of this.#schedules) {
+      for (const fault of ruleSchedule.schedule.between(fromMs, untilMs)) {
+        await this.#inject(ruleSchedule, fault);
       }
     }
-    const due = this.#deaths.filter(({ atMs }) => atMs <= untilMs);
-    this.#deaths = this.#deaths.filter(({ atMs }) => atMs > untilMs);
-    for (const death of due) await this.#endLoop(death);
+    const due = this.#crashes.filter(({ atMs }) => atMs <= untilMs);
+    this.#crashes = this.#crashes.filter(({ atMs }) => atMs > untilMs);
+    for (const crash of due) await this.#crash(crash);
   }
 
-  async #lookAtPlan(): Promise<void> {
+  async #pollPlan(): Promise<void> {
     const { store } = this.#options;
     const version = await store.redis.hget(store.keys.faults, "version");
     // If Redis has lost the plan, the last one stays active.
@@ -147,63 +147,63 @@ export class FaultNemesis {
     this.#version = version;
     if (plan === undefined) return;
     if (!isFirst) await this.#release();
-    await this.#take(plan);
+    await this.#activate(plan);
   }
 
-  async #take(plan: FaultPlan): Promise<void> {
+  async #activate(plan: FaultPlan): Promise<void> {
     const { store, config } = this.#options;
-    const { robots } = await store.pulse();
+    const { robots } = await store.poll();
     this.#plan = plan;
-    this.#robots = robotsInOrder(placeNames(config.robots), robots);
-    this.#strikers = schedulesOf(plan, config.seed, this.#robots);
+    this.#robots = robotsInOrder(slotNames(config.robots), robots);
+    this.#schedules = schedulesOf(plan, config.seed, this.#robots);
     this.#loops = undefined;
     if (plan.rules.some(({ kind }) => kind === "crash-loop")) {
-      const note = (rule: number): void => {
-        this.#looping = rule;
+      const onFired = (rule: number): void => {
+        this.#crashLoopRule = rule;
       };
-      this.#loops = new LifecycleFaults(plan, config.seed, this.#robots, note);
+      this.#loops = new LifecycleFaults(plan, config.seed, this.#robots, onFired);
     }
   }
 
-  /** Another plan begins: what the last one did to robots ends. */
+  /** Ends the pauses and downtimes caused by the previous plan. */
   async #release(): Promise<void> {
     const sinceMs = this.#sinceStartMs();
     for (const [robot, untilMs] of [...this.#paused, ...this.#down]) {
-      if (untilMs > sinceMs) await this.#order({ command: "resume", robot });
+      if (untilMs > sinceMs) await this.#dispatch({ command: "resume", robot });
     }
     this.#paused.clear();
     this.#down.clear();
-    this.#deaths = [];
+    this.#crashes = [];
   }
 
-  async #strike({ rule }: RuleSchedule, { robot: place, forMs }: ProcessFault): Promise<void> {
+  async #inject({ rule }: RuleSchedule, { robot: slot, forMs }: ProcessFault): Promise<void> {
     const reason = describeRule(rule);
-    if (rule.kind === "store-amnesia") return this.#forgetClaim(reason);
-    const robot = this.#robots[place];
+    if (rule.kind === "store-amnesia") return this.#deleteClaim(reason);
+    const robot = this.#robots[slot];
     if (robot === undefined || !(await this.#isAlive(robot))) return;
     const untilMs = this.#sinceStartMs() + forMs;
     if (rule.kind === "pause") {
       if ((this.#paused.get(robot) ?? 0) > this.#sinceStartMs()) return;
       this.#paused.set(robot, untilMs);
-      return this.#order({ command: "pause", robot, forMs, reason });
+      return this.#dispatch({ command: "pause", robot, forMs, reason });
     }
-    if (rule.kind === "crash-amnesia") return this.#forgetShare(robot, forMs, reason);
+    if (rule.kind === "crash-amnesia") return this.#deleteShare(robot, forMs, reason);
     await this.#kill({ command: "kill", robot, forMs, reason });
   }
 
-  async #endLoop({ robot, generation, downMs: forMs, reason }: DueDeath): Promise<void> {
+  async #crash({ robot, generation, downMs: forMs, reason }: ScheduledCrash): Promise<void> {
     if (this.#generations.get(robot) !== generation || !(await this.#isAlive(robot))) return;
     await this.#kill({ command: "kill", robot, forMs, reason });
   }
 
-  /** Kills a robot together with its share, if no word is lost with it. */
-  async #forgetShare(robot: RobotId, forMs: number, reason: string): Promise<void> {
-    const { store, config, forgot } = this.#options;
+  /** Kills a robot and deletes its share, unless that would destroy the last copy of a word. */
+  async #deleteShare(robot: RobotId, forMs: number, reason: string): Promise<void> {
+    const { store, config, onShareDeleted } = this.#options;
     const shares = await store.redis.hgetallBuffer(store.keys.shares);
-    if (!mayForget(new Map(Object.entries(shares)), robot, config.secret.wordCount)) return;
-    forgot(robot);
+    if (!isShareRedundant(new Map(Object.entries(shares)), robot, config.secret.wordCount)) return;
+    onShareDeleted(robot);
     await store.redis.hdel(store.keys.shares, robot);
-    // Every host may have a copy, so all of them need the command.
+    // Broadcast the command, because any host may have cached the share.
     this.#down.set(robot, this.#sinceStartMs() + forMs);
     await sendControl(store.redis, store.keys, {
       command: "kill",
@@ -215,17 +215,17 @@ export class FaultNemesis {
   }
 
   /**
-   * Deletes the winner key, as if Redis had lost its data. Without the epoch all processes restore
-   * what they know.
+   * Deletes the winner key to simulate data loss. Deleting the epoch as well makes every process
+   * restore its state.
    */
-  async #forgetClaim(reason: string): Promise<void> {
+  async #deleteClaim(reason: string): Promise<void> {
     const { store } = this.#options;
     const held = await readWinner(store.redis, store.keys);
     if (held === undefined) return;
     const steps = store.redis.multi().del(store.keys.winner).hdel(store.keys.run, "epoch");
-    const [gone] = await execAll(steps);
-    if (gone !== 1) return;
-    this.#forgotClaims += 1;
+    const [deleted] = await execAll(steps);
+    if (deleted !== 1) return;
+    this.#deletedClaims += 1;
     const { claimant: robot, generation } = held;
     const event = {
       kind: "faulted" as const,
@@ -240,14 +240,14 @@ export class FaultNemesis {
 
   async #kill(command: ControlCommand): Promise<void> {
     this.#down.set(command.robot, this.#sinceStartMs() + (command.forMs ?? 0));
-    // A paused robot also dies.
+    // Killing a robot also ends its pause.
     this.#paused.delete(command.robot);
-    await this.#order(command);
+    await this.#dispatch(command);
   }
 
-  async #order(command: ControlCommand): Promise<void> {
-    const { store, obey } = this.#options;
-    if (!obey(command)) await sendControl(store.redis, store.keys, command);
+  async #dispatch(command: ControlCommand): Promise<void> {
+    const { store, executeLocally } = this.#options;
+    if (!executeLocally(command)) await sendControl(store.redis, store.keys, command);
   }
 
   async #isAlive(robot: RobotId): Promise<boolean> {

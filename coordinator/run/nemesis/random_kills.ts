@@ -1,28 +1,33 @@
 /**
- * Kills random robots while a run goes on.
+ * Kills random robots during a run.
  *
  * @module
  */
 import { type Random, randomBelow } from "../../../robots/engine/random.ts";
 import type { RobotId } from "../../../robots/engine/ids.ts";
 
-export interface NemesisOptions {
+export interface RandomKillOptions {
   readonly everyMs: number;
   readonly random: Random;
   readonly victims: () => readonly RobotId[] | Promise<readonly RobotId[]>;
   readonly kill: (robot: RobotId) => void | Promise<void>;
 }
 
-/** Begins to kill; returns a function that stops it. */
-export function startNemesis({ everyMs, random, victims, kill }: NemesisOptions): () => void {
+/** Kills a random robot every `everyMs`. Returns a function that stops the timer. */
+export function startRandomKills({
+  everyMs,
+  random,
+  victims,
+  kill,
+}: RandomKillOptions): () => void {
   let stopped = false;
-  const strike = async (): Promise<void> => {
-    const living = await victims();
+  const killOne = async (): Promise<void> => {
+    const candidates = await victims();
     if (stopped) return;
-    const victim = living[randomBelow(random, living.length)];
+    const victim = candidates[randomBelow(random, candidates.length)];
     if (victim !== undefined) await kill(victim);
   };
-  const timer = setInterval(() => void strike().catch(() => {}), everyMs);
+  const timer = setInterval(() => void killOne().catch(() => {}), everyMs);
   return () => {
     stopped = true;
     clearInterval(timer);

@@ -1,5 +1,5 @@
 /**
- * How many entries wait in the inboxes of robots.
+ * Tracks the number of pending entries in each robot's inbox.
  *
  * @module
  */
@@ -7,7 +7,7 @@ import type { Redis } from "ioredis";
 import { isRobotId, type RobotId } from "../../../robots/engine/ids.ts";
 import type { RunKeys } from "../../../robots/redis/keys.ts";
 
-const COUNT_MS = 250;
+const REFRESH_MS = 250;
 
 export async function inboxSizes(
   redis: Redis,
@@ -24,8 +24,8 @@ export class Backlogs {
   readonly #redis: Redis;
   readonly #keys: RunKeys;
   #sizes: ReadonlyMap<string, number> = new Map();
-  #asking = false;
-  #askedAtMs = -Infinity;
+  #refreshing = false;
+  #refreshedAtMs = -Infinity;
 
   constructor(redis: Redis, keys: RunKeys) {
     this.#redis = redis;
@@ -36,18 +36,18 @@ export class Backlogs {
     return this.#sizes;
   }
 
-  /** Counts again, unless that was done a moment ago. Never rejects: old numbers are good enough. */
+  /** Refreshes the counts, with throttling. Never rejects. */
   async refresh(robots: Iterable<string>): Promise<void> {
     const nowMs = performance.now();
-    if (this.#asking || nowMs - this.#askedAtMs < COUNT_MS) return;
-    this.#asking = true;
-    this.#askedAtMs = nowMs;
+    if (this.#refreshing || nowMs - this.#refreshedAtMs < REFRESH_MS) return;
+    this.#refreshing = true;
+    this.#refreshedAtMs = nowMs;
     try {
       this.#sizes = await inboxSizes(this.#redis, this.#keys, [...robots].filter(isRobotId));
     } catch {
-      // Redis is away.
+      // Keep the stale counts while Redis is unavailable.
     } finally {
-      this.#asking = false;
+      this.#refreshing = false;
     }
   }
 }

@@ -1,10 +1,9 @@
 /**
- * The lower part of the live view: how far knowledge has spread, message counts, fired faults and
- * problems. Pure.
+ * Renders the footer of the live view: convergence, message counts, fired faults and problems.
  *
  * @module
  */
-import { counted, grouped } from "../../../robots/engine/format.ts";
+import { pluralize, formatThousands } from "../../../robots/engine/format.ts";
 import type { RunView } from "./run_view.ts";
 import { type Glyphs, sparkline } from "../../ui/terminal/glyphs.ts";
 import { type TerminalLine, type TextSpan, span, wrapItems } from "../../ui/terminal/line.ts";
@@ -18,13 +17,13 @@ const SPARKLINE_COLUMNS_MAX = 40;
 
 const FAULT_LINES_MAX = 4;
 
-/** Milliseconds as seconds with one decimal. */
+/** Formats milliseconds as seconds with one decimal. */
 export function seconds(timeMs: number): string {
   return `${(Math.max(0, timeMs) / 1000).toFixed(1)} s`;
 }
 
-/** The share of everything that is known, over all robots, from 0 to 1. */
-export function knowledge(rows: readonly RobotRow[]): number {
+/** Returns the fraction of words known across all robots, from 0 to 1. */
+export function knownFraction(rows: readonly RobotRow[]): number {
   const known = rows.reduce((sum, row) => sum + row.known, 0);
   const total = rows.reduce((sum, row) => sum + row.total, 0);
   return total > 0 ? known / total : 0;
@@ -32,12 +31,12 @@ export function knowledge(rows: readonly RobotRow[]): number {
 
 export interface SpreadOptions {
   readonly columns: number;
-  /** All knowledge over time, from 0 to 1, oldest first. */
+  /** History of the fraction of words known, oldest first. */
   readonly trail: readonly number[];
   readonly glyphs: Glyphs;
 }
 
-/** How far the run is: robots that know everything, and all knowledge over time. */
+/** Renders a progress sparkline and the number of robots that know every word. */
 export function convergenceLine(
   view: RunView,
   rows: readonly RobotRow[],
@@ -50,41 +49,50 @@ export function convergenceLine(
   const since =
     convergedAtMs === undefined ? "" : `, all after ${seconds(convergedAtMs - startedAtMs)}`;
   const text = `  ${complete} of ${rows.length} robots know every word${since}`;
-  const room = Math.max(SPARKLINE_COLUMNS_MIN, columns - LABEL_COLUMNS - text.length);
+  const available = Math.max(SPARKLINE_COLUMNS_MIN, columns - LABEL_COLUMNS - text.length);
   return [
     label("knowledge"),
-    span(sparkline(trail, Math.min(SPARKLINE_COLUMNS_MAX, room), glyphs), all ? "green" : "cyan"),
+    span(
+      sparkline(trail, Math.min(SPARKLINE_COLUMNS_MAX, available), glyphs),
+      all ? "green" : "cyan",
+    ),
     span(text, all ? "green" : undefined),
   ];
 }
 
-/** What became of the messages; kinds that never happened are left out. */
+/** Renders the message counters, omitting fault counters that are zero. */
 export function messageLines({ tally }: RunView, columns: number, glyphs: Glyphs): TerminalLine[] {
   const { sent, delivered, ...others } = tally.messages;
-  const items = [span(`${grouped(sent)} sent`), span(`${grouped(delivered)} delivered`)];
+  const items = [
+    span(`${formatThousands(sent)} sent`),
+    span(`${formatThousands(delivered)} delivered`),
+  ];
   for (const [kind, count] of Object.entries(others)) {
-    if (count > 0) items.push(span(`${grouped(count)} ${kind}`, "yellow"));
+    if (count > 0) items.push(span(`${formatThousands(count)} ${kind}`, "yellow"));
   }
-  return labelled("messages", items, columns, glyphs);
+  return withLabel("messages", items, columns, glyphs);
 }
 
-/** The rules of the fault plan in words, and how often each fired. */
+/** Renders each fault rule and how many times it fired. */
 export function faultLines({ tally, rules }: RunView, { ellipsis, times }: Glyphs): TerminalLine[] {
   const names = [...new Set([...rules, ...tally.fired.keys()])];
   const counts = names.map((name) => tally.fired.get(name) ?? 0);
-  const shown = names.length > FAULT_LINES_MAX ? FAULT_LINES_MAX - 1 : names.length;
-  const digits = Math.max(0, ...counts.slice(0, shown).map((count) => grouped(count).length));
-  const lines = names.slice(0, shown).map((name, i): TerminalLine => {
+  const visibleCount = names.length > FAULT_LINES_MAX ? FAULT_LINES_MAX - 1 : names.length;
+  const digits = Math.max(
+    0,
+    ...counts.slice(0, visibleCount).map((count) => formatThousands(count).length),
+  );
+  const lines = names.slice(0, visibleCount).map((name, i): TerminalLine => {
     const count = counts[i]!;
     return [
       label(i === 0 ? "faults" : ""),
-      span(`${times}${grouped(count).padEnd(digits)}  `, count > 0 ? "yellow" : "dim"),
+      span(`${times}${formatThousands(count).padEnd(digits)}  `, count > 0 ? "yellow" : "dim"),
       span(plainText(name), count > 0 ? undefined : "dim"),
     ];
   });
-  if (names.length > shown) {
-    const fired = counts.slice(shown).reduce((sum, count) => sum + count, 0);
-    const text = `${ellipsis} ${names.length - shown} more rules, fired ${grouped(fired)} times`;
+  if (names.length > visibleCount) {
+    const fired = counts.slice(visibleCount).reduce((sum, count) => sum + count, 0);
+    const text = `${ellipsis} ${names.length - visibleCount} more rules, fired ${formatThousands(fired)} times`;
     lines.push([label(""), span(text, "dim")]);
   }
   return lines;
@@ -93,17 +101,17 @@ export function faultLines({ tally, rules }: RunView, { ellipsis, times }: Glyph
 export function healthLines({ tally }: RunView, columns: number, glyphs: Glyphs): TerminalLine[] {
   const { restarts, violations, quarantined } = tally;
   const items = [
-    span(counted(restarts, "restart"), restarts > 0 ? "yellow" : "dim"),
-    span(counted(violations, "violation"), violations > 0 ? "red" : "dim"),
-    span(`${grouped(quarantined)} quarantined`, quarantined > 0 ? "red" : "dim"),
+    span(pluralize(restarts, "restart"), restarts > 0 ? "yellow" : "dim"),
+    span(pluralize(violations, "violation"), violations > 0 ? "red" : "dim"),
+    span(`${formatThousands(quarantined)} quarantined`, quarantined > 0 ? "red" : "dim"),
   ];
   if (tally.claims > 1) items.push(span(`${tally.claims} claims of the winner key`, "red"));
   const reason = tally.violationReasons.at(-1);
-  const lines = labelled("health", items, columns, glyphs);
+  const lines = withLabel("health", items, columns, glyphs);
   return reason === undefined ? lines : [...lines, [label(""), span(plainText(reason), "red")]];
 }
 
-function labelled(
+function withLabel(
   name: string,
   items: readonly TextSpan[],
   columns: number,

@@ -1,5 +1,5 @@
 /**
- * One picture of a run: what is known of it -> lines that fit into a terminal. Pure.
+ * Renders one frame of the live view to fit the terminal. Performs no I/O.
  *
  * @module
  */
@@ -13,7 +13,7 @@ import {
   seconds,
   type SpreadOptions,
 } from "./footer.ts";
-import { counted, grouped } from "../../../robots/engine/format.ts";
+import { pluralize, formatThousands } from "../../../robots/engine/format.ts";
 import type { Glyphs } from "../../ui/terminal/glyphs.ts";
 import {
   clipLine,
@@ -30,7 +30,10 @@ export interface FrameOptions extends SpreadOptions {
   readonly nowMs: number;
 }
 
-/** Titles and two robots or a summary: with less room than that the details give way. */
+/**
+ * Minimum table height: the header, two robots and a summary line. Other sections are hidden to
+ * make it fit.
+ */
 const TABLE_LINES_MIN = 4;
 
 const STATE_STYLES: Record<RunState, TextStyle> = {
@@ -52,8 +55,8 @@ export function frame(view: RunView, options: FrameOptions): TerminalLine[] {
 
   const head = [title, settingsLine(view, glyphs), []];
   const foot = [[], spread, ...messages, ...faults, ...health];
-  const roomy = head.length + foot.length + TABLE_LINES_MIN <= linesMax;
-  const [above, below] = roomy ? [head, foot] : [[title], [spread]];
+  const fitsDetails = head.length + foot.length + TABLE_LINES_MIN <= linesMax;
+  const [above, below] = fitsDetails ? [head, foot] : [[title], [spread]];
   const lines = linesMax - above.length - below.length;
   const table = robotLines(rows, { columns, lines, glyphs });
   return [...above, ...table, ...below]
@@ -70,19 +73,19 @@ function titleLine(
     span(`  ${run}`),
     span(`${options.glyphs.separator}seed ${config.seed}`, "dim"),
   ];
-  const word = state ?? "Redis is away";
+  const stateText = state ?? "Redis unavailable";
   const style = state === undefined ? "red" : STATE_STYLES[state];
-  const right = [span(word, style), span(`  ${seconds(options.nowMs - startedAtMs)} `)];
+  const right = [span(stateText, style), span(`  ${seconds(options.nowMs - startedAtMs)} `)];
   return justify(left, right, options.columns);
 }
 
 function settingsLine({ config }: RunView, { separator }: Glyphs): TerminalLine {
   const { robots, exchange, gossipMs, fanout, copies, quietMs, secret } = config;
   const parts = [
-    counted(robots, "robot"),
-    `${exchange} with ${counted(fanout, "peer")} every ${grouped(gossipMs)} ms`,
-    `${counted(secret.wordCount, "word")} dealt ${copies === 1 ? "once" : `${copies} times`}`,
-    `quiet ${grouped(quietMs)} ms`,
+    pluralize(robots, "robot"),
+    `${exchange} with ${pluralize(fanout, "peer")} every ${formatThousands(gossipMs)} ms`,
+    `${pluralize(secret.wordCount, "word")} assigned ${copies === 1 ? "once" : `${copies} times`}`,
+    `quiet ${formatThousands(quietMs)} ms`,
   ];
   return [span(` ${parts.join(separator)}`, "dim")];
 }

@@ -1,6 +1,5 @@
 /**
- * Logs in a file, for a run that has the terminal to itself: this process's own and those of the
- * robots that it hosts.
+ * Log file for this process and its robots, used while the live view occupies the terminal.
  *
  * @module
  */
@@ -8,7 +7,7 @@ import { closeSync, openSync, writeSync } from "node:fs";
 import { type Logger, type LogLevel, makeLogger } from "../../../robots/platform/logger.ts";
 
 export class LogFile {
-  /** For child processes, which append to the same file. */
+  /** File descriptor that child processes use to append to the same file. */
   readonly fd: number;
   readonly logger: Logger;
   #open = true;
@@ -24,11 +23,11 @@ export class LogFile {
     try {
       writeSync(this.fd, line);
     } catch {
-      // There is no other place to report it.
+      // There is nowhere to report a logging failure.
     }
   }
 
-  /** What is logged later is lost: the number of the descriptor may be another file's by then. */
+  /** Closes the file. Later writes are dropped, because the descriptor may have been reused. */
   close(): void {
     if (!this.#open) return;
     this.#open = false;

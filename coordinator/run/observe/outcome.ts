@@ -6,7 +6,7 @@
 import { existsSync } from "node:fs";
 import { join, relative } from "node:path";
 import type { RunOutcome } from "./run_view.ts";
-import { counted, grouped } from "../../../robots/engine/format.ts";
+import { pluralize, formatThousands } from "../../../robots/engine/format.ts";
 import type { Glyphs } from "../../ui/terminal/glyphs.ts";
 import { type TerminalLine, renderLine, type TextSpan, span } from "../../ui/terminal/line.ts";
 import { glyphsOf, hasColor } from "../../ui/terminal/terminal.ts";
@@ -19,8 +19,8 @@ export interface OutcomeOptions {
 
 const LABEL_COLUMNS = 12;
 
-/** Robots that are killed forget, so a run may well be won without. */
-const NEVER = "never: at no time did every robot know every word";
+/** A run can be won without ever converging, because killed robots lose their state. */
+const NEVER = "never (at least one robot was always missing words)";
 
 export function printOutcome(outcome: RunOutcome, { json, wallMs }: OutcomeOptions): void {
   const { env, stdout, stderr } = process;
@@ -31,7 +31,7 @@ export function printOutcome(outcome: RunOutcome, { json, wallMs }: OutcomeOptio
     const lines = outcomeLines(outcome, wallMs, glyphsOf(env));
     stdout.write(lines.map((line) => `${renderLine(line, color)}\n`).join(""));
   }
-  for (const line of remarks(outcome)) stderr.write(`hearsay: ${plainText(line)}\n`);
+  for (const line of diagnostics(outcome)) stderr.write(`hearsay: ${plainText(line)}\n`);
 }
 
 export function outcomeLines(outcome: RunOutcome, wallMs: number, glyphs: Glyphs): TerminalLine[] {
@@ -39,12 +39,12 @@ export function outcomeLines(outcome: RunOutcome, wallMs: number, glyphs: Glyphs
   const { messages, convergedMs } = result;
   const list = (parts: readonly string[]): string => parts.join(glyphs.separator);
   const { sent, delivered, ...others } = messages;
-  const bytes = result.bytes === null ? "" : ` (${counted(result.bytes, "byte")})`;
-  const file = result.file === null ? "none" : `${here(result.file)}${bytes}`;
+  const bytes = result.bytes === null ? "" : ` (${pluralize(result.bytes, "byte")})`;
+  const file = result.file === null ? "none" : `${displayPath(result.file)}${bytes}`;
   const robots = [
-    `${grouped(result.robots)}, ${counted(result.restarts, "restart")}`,
-    counted(result.violations, "violation"),
-    `${grouped(result.quarantined)} quarantined`,
+    `${formatThousands(result.robots)}, ${pluralize(result.restarts, "restart")}`,
+    pluralize(result.violations, "violation"),
+    `${formatThousands(result.quarantined)} quarantined`,
   ];
   return [
     [],
@@ -52,12 +52,21 @@ export function outcomeLines(outcome: RunOutcome, wallMs: number, glyphs: Glyphs
     field("winner", result.winner ?? "none"),
     field("file", file),
     field("sha256", result.sha256 ?? "none"),
-    field("time", `${grouped(result.elapsedMs)} ms (${grouped(Math.round(wallMs))} ms in all)`),
-    field("converged", convergedMs === null ? NEVER : `after ${grouped(convergedMs)} ms`),
-    field("messages", list([`${grouped(sent)} sent`, `${grouped(delivered)} delivered`])),
-    field("faults", list(Object.entries(others).map(([kind, n]) => `${grouped(n)} ${kind}`))),
+    field(
+      "time",
+      `${formatThousands(result.elapsedMs)} ms (${formatThousands(Math.round(wallMs))} ms total)`,
+    ),
+    field("converged", convergedMs === null ? NEVER : `after ${formatThousands(convergedMs)} ms`),
+    field(
+      "messages",
+      list([`${formatThousands(sent)} sent`, `${formatThousands(delivered)} delivered`]),
+    ),
+    field(
+      "faults",
+      list(Object.entries(others).map(([kind, n]) => `${formatThousands(n)} ${kind}`)),
+    ),
     field("robots", list(robots)),
-    field("folder", here(directory)),
+    field("directory", displayPath(directory)),
   ];
 }
 
@@ -66,20 +75,17 @@ function headline({ result, problems }: RunOutcome, glyphs: Glyphs): TerminalLin
     return [span(` ${glyphs.bad} the run failed`, "red")];
   }
   return [
-    span(
-      ` ${glyphs.good} ${plainText(result.winner ?? "")} has the secret, byte for byte`,
-      "green",
-    ),
+    span(` ${glyphs.good} ${plainText(result.winner ?? "")} reconstructed the secret`, "green"),
   ];
 }
 
-/** Messages for stderr. */
-function remarks({ neverFired, problems, directory }: RunOutcome): string[] {
+/** Returns the notes and errors to print on stderr. */
+function diagnostics({ neverFired, problems, directory }: RunOutcome): string[] {
   const log = join(directory, "log.jsonl");
   return [
     ...neverFired.map((rule) => `note: this fault never fired: ${rule}`),
     ...problems.map((problem) => `the run failed: ${problem}`),
-    ...(problems.length > 0 && existsSync(log) ? [`its log is in ${here(log)}`] : []),
+    ...(problems.length > 0 && existsSync(log) ? [`see the log in ${displayPath(log)}`] : []),
   ];
 }
 
@@ -88,8 +94,8 @@ function field(name: string, value: string): TerminalLine {
   return [label, span(plainText(value))];
 }
 
-/** The path relative to the working directory, if it is below it. */
-function here(path: string): string {
+/** Shortens `path` to a relative path if it is inside the working directory. */
+function displayPath(path: string): string {
   const short = relative(".", path) || ".";
   return short.startsWith("..") ? path : short;
 }

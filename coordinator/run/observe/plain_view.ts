@@ -1,5 +1,5 @@
 /**
- * A run as plain lines: for pipes, logs and `--no-live`.
+ * Prints a run's progress as plain lines, for pipes, logs and `--no-live`.
  *
  * @module
  */
@@ -27,8 +27,8 @@ export class PlainView implements RunWatcher {
     const nowMs = monotonicNowMs();
     if (nowMs - this.#lastMs < PROGRESS_MS) return;
     this.#lastMs = nowMs;
-    const { tally, config, places } = view;
-    this.#line(view, `${tally.completeAmong(places)} of ${config.robots} robots know every word`);
+    const { tally, config, slots } = view;
+    this.#line(view, `${tally.completeAmong(slots)} of ${config.robots} robots know every word`);
   }
 
   close(): void {}
@@ -40,7 +40,7 @@ export class PlainView implements RunWatcher {
     else if (kind === "hindered") this.#line(view, `${robot} ${event.reason}`);
     else if (kind === "written") this.#line(view, `${robot} wrote ${event.file?.path}`);
     else if (kind === "restarted")
-      this.#line(view, `${robot} was restarted (life ${event.generation})`);
+      this.#line(view, `${robot} was restarted (generation ${event.generation})`);
     else if (kind === "invariant-violated") this.#line(view, `${robot}: ${event.reason}`);
   }
 

@@ -1,6 +1,5 @@
 /**
- * The robots of a run as table rows. If there is no room for all of them, the least advanced are
- * shown. Pure.
+ * Renders the robot table. If not all robots fit, it shows those with the least progress.
  *
  * @module
  */
@@ -13,7 +12,7 @@ export interface RobotRow {
   readonly name: string;
   readonly known: number;
   readonly total: number;
-  /** Entries in its inbox; `undefined` before the first look. */
+  /** Number of entries in the inbox, or `undefined` before the first poll. */
   readonly backlog: number | undefined;
   readonly restarts: number;
   readonly host: string;
@@ -33,9 +32,9 @@ const BAR_COLUMNS_MIN = 8;
 const BAR_COLUMNS_MAX = 40;
 const MARK_COLUMNS = "  * winner".length;
 
-/** Every robot: the places that were dealt, then those that joined. */
-export function robotRows({ tally, places, config, backlogs }: RunView): RobotRow[] {
-  const names = new Set<string>([...places, ...tally.robots.keys()]);
+/** Builds a row for each robot: slots first, then robots that joined later. */
+export function robotRows({ tally, slots, config, backlogs }: RunView): RobotRow[] {
+  const names = new Set<string>([...slots, ...tally.robots.keys()]);
   return [...names].map((name) => {
     const robot = tally.robots.get(name);
     return {
@@ -55,26 +54,26 @@ export function isComplete({ known, total }: RobotRow): boolean {
   return total > 0 && known >= total;
 }
 
-/** Titles, rows, and what is left out in one line. */
+/** Renders the header, the rows that fit and a one-line summary of the rest. */
 export function robotLines(rows: readonly RobotRow[], space: TableSpace): TerminalLine[] {
   const layout = layoutOf(rows, space);
   const titles = titleLine(layout);
   if (rows.length + 1 <= space.lines) return [titles, ...rows.map((row) => rowLine(row, layout))];
-  const shown = leastAdvanced(rows, Math.max(0, space.lines - 2));
-  const hidden = rows.filter((row) => !shown.has(row));
+  const visible = leastAdvanced(rows, Math.max(0, space.lines - 2));
+  const hidden = rows.filter((row) => !visible.has(row));
   const complete = hidden.filter(isComplete).length;
   const rest = ` ${space.glyphs.ellipsis} ${hidden.length} more, ${complete} complete`;
   return [
     titles,
-    ...rows.filter((row) => shown.has(row)).map((row) => rowLine(row, layout)),
+    ...rows.filter((row) => visible.has(row)).map((row) => rowLine(row, layout)),
     [span(rest, "dim")],
   ];
 }
 
-/** The winner and the least advanced robots. */
+/** Selects the winner and the robots with the least progress. */
 function leastAdvanced(rows: readonly RobotRow[], count: number): Set<RobotRow> {
   const ranked = rows.toSorted(
-    (a, b) => Number(b.winner) - Number(a.winner) || share(a) - share(b),
+    (a, b) => Number(b.winner) - Number(a.winner) || progress(a) - progress(b),
   );
   return new Set(ranked.slice(0, count));
 }
@@ -85,7 +84,7 @@ interface Layout {
   readonly bar: number;
   readonly words: number;
   readonly inbox: number;
-  /** 0 when all live on one host. */
+  /** Width of the host column, or 0 if all robots run on one host. */
   readonly host: number;
 }
 
@@ -127,9 +126,9 @@ function layoutOf(rows: readonly RobotRow[], { columns, glyphs }: TableSpace): L
   return { ...layout, bar: Math.min(BAR_COLUMNS_MAX, free) };
 }
 
-/** Columns for the widest of `texts`, within bounds. */
-function widest(texts: readonly string[], least: number, most: number): number {
-  return Math.min(most, Math.max(least, ...texts.map(textWidth)));
+/** Returns the width of the widest string, clamped to `min` and `max`. */
+function widest(texts: readonly string[], min: number, max: number): number {
+  return Math.min(max, Math.max(min, ...texts.map(textWidth)));
 }
 
 function titleLine(layout: Layout): TerminalLine {
@@ -146,10 +145,10 @@ function titleLine(layout: Layout): TerminalLine {
 
 function rowLine(row: RobotRow, layout: Layout): TerminalLine {
   const { glyphs } = layout;
-  const { filled, left } = bar(share(row), layout.bar, glyphs);
+  const { filled, left } = bar(progress(row), layout.bar, glyphs);
   const complete = isComplete(row);
   const name = clipText(row.name, layout.name, glyphs.ellipsis);
-  const percent = `${Math.floor(share(row) * 100)}%`.padStart(5);
+  const percent = `${Math.floor(progress(row) * 100)}%`.padStart(5);
   const words = `${row.known}/${row.total}`.padStart(layout.words);
   const inbox = String(row.backlog ?? "").padStart(layout.inbox);
   const host = clipText(row.host, layout.host - 2, glyphs.ellipsis);
@@ -172,6 +171,6 @@ function mark(row: RobotRow, glyphs: Glyphs): TextSpan {
   return row.started ? span("") : span("  starting", "dim");
 }
 
-function share({ known, total }: RobotRow): number {
+function progress({ known, total }: RobotRow): number {
   return total > 0 ? known / total : 0;
 }

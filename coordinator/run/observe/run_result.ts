@@ -1,12 +1,12 @@
 /**
- * How a run ended, and whether that is good. Pure.
+ * Computes the result of a run and checks it for problems. Performs no I/O.
  *
  * @module
  */
 import type { MessageCounts, RunTally } from "./run_tally.ts";
 import type { RunConfig, SecretManifest } from "../../../robots/redis/run_config.ts";
 
-/** What `hearsay run --json` prints. Times are milliseconds since the deal. */
+/** The output of `hearsay run --json`. Times are in milliseconds since the run started. */
 export interface RunResult {
   readonly run: string;
   readonly seed: string;
@@ -16,7 +16,7 @@ export interface RunResult {
   readonly bytes: number | null;
   readonly sha256: string | null;
   readonly elapsedMs: number;
-  /** Until every place knew every word; null when that never happened. */
+  /** Time until every slot's robot knew every word, or null if that never happened. */
   readonly convergedMs: number | null;
   readonly messages: MessageCounts;
   /** Messages sent that carried an update. */
@@ -36,13 +36,13 @@ export interface RunEnding {
   readonly tally: RunTally;
   readonly startedAtMs: number;
   readonly endedAtMs: number;
-  /** Why it was ended from outside: a timeout, a signal, a command. */
+  /** Why the run ended early, such as a timeout, signal or stop command. */
   readonly interruption?: string;
-  /** How often the winner channel was made to forget its claim. @default 0 */
-  readonly forgotClaims?: number;
-  /** Where a winner on this machine was to write. */
+  /** Number of times fault injection deleted the winner key. @default 0 */
+  readonly deletedClaims?: number;
+  /** The `--out` path, which only a winner on this machine can write. */
   readonly out?: string;
-  /** SHA-256 of the file as this machine reads it; `undefined` when it lies elsewhere. */
+  /** SHA-256 of the result file, or `undefined` if the file is on another machine. */
   readonly fileSha256?: string;
 }
 
@@ -69,30 +69,30 @@ export function resultOf(ending: RunEnding): RunResult {
   };
 }
 
-/** Why a run had not been won when its time was up: the winner's own reason, before anything else. */
-export function latenessOf(
+/** Explains why a run timed out, preferring the reason reported by the winner. */
+export function explainTimeout(
   tally: RunTally,
-  places: readonly string[],
+  slots: readonly string[],
   { timeoutMs, robots }: Pick<RunConfig, "timeoutMs" | "robots">,
 ): string {
-  const late = `time was up after ${timeoutMs} ms`;
+  const prefix = `timed out after ${timeoutMs} ms`;
   if (tally.winner !== undefined) {
-    const why = tally.robots.get(tally.winner)?.hindrance || "did not finish";
-    return `${late}: ${tally.winner} won but ${why}`;
+    const reason = tally.robots.get(tally.winner)?.blockedReason || "did not finish";
+    return `${prefix}: ${tally.winner} won but ${reason}`;
   }
-  for (const [name, { hindrance }] of tally.robots) {
-    if (hindrance) return `${late}: ${name} ${hindrance}`;
+  for (const [name, { blockedReason }] of tally.robots) {
+    if (blockedReason) return `${prefix}: ${name} ${blockedReason}`;
   }
-  const complete = tally.completeAmong(places);
+  const complete = tally.completeAmong(slots);
   return `no winner within ${timeoutMs} ms: ${complete} of ${robots} robots knew every word`;
 }
 
-/** What is wrong with how a run ended, most important first; empty when nothing is. */
+/** Lists the problems of a finished run, most important first. An empty list means success. */
 export function problemsOf(ending: RunEnding): string[] {
   const { tally, secret, interruption, fileSha256 } = ending;
   const problems: string[] = [];
   if (interruption !== undefined) problems.push(interruption);
-  if (tally.claims > 1 + (ending.forgotClaims ?? 0))
+  if (tally.claims > 1 + (ending.deletedClaims ?? 0))
     problems.push(`${tally.claims} robots claimed to be the winner`);
   const { written } = tally;
   if (written === undefined) {
@@ -100,7 +100,7 @@ export function problemsOf(ending: RunEnding): string[] {
   } else {
     const found = fileSha256 ?? written.sha256;
     if (found !== secret.sha256) {
-      problems.push(`${written.path} is wrong: sha256 ${found} instead of ${secret.sha256}`);
+      problems.push(`${written.path} has sha256 ${found}, expected ${secret.sha256}`);
     }
     if (ending.out !== undefined && ending.out !== written.path) {
       const host = tally.robots.get(written.robot)?.host ?? "elsewhere";
@@ -111,7 +111,7 @@ export function problemsOf(ending: RunEnding): string[] {
   }
   if (tally.violations > 0) {
     const last = tally.violationReasons.at(-1);
-    problems.push(`${tally.violations} broken invariant(s), the last: ${last}`);
+    problems.push(`${tally.violations} invariant violation(s), most recently: ${last}`);
   }
   return problems;
 }

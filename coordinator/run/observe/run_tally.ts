@@ -1,24 +1,25 @@
 /**
- * The state of a run so far, folded from its events. Pure: the same events give the same tally.
+ * Aggregates a run's events into counters and per-robot state. The result depends only on the
+ * events.
  *
  * @module
  */
 import type { HearsayEvent } from "../../../robots/runtime/events.ts";
 
 export interface MessageCounts {
-  /** Handed to a transport. */
+  /** Messages passed to a transport. */
   sent: number;
-  /** Arrived whole and decoded, copies included. */
+  /** Messages received and decoded, including duplicates. */
   delivered: number;
-  /** Dropped by the fault layer, or known to be lost by the medium. */
+  /** Messages dropped by the fault layer or reported lost by the transport. */
   lost: number;
   /** Extra copies made by the fault layer. */
   duplicated: number;
-  /** Held back by the fault layer. */
+  /** Messages delayed or reordered by the fault layer. */
   delayed: number;
-  /** Changed or cut short by the fault layer. */
+  /** Messages corrupted or truncated by the fault layer. */
   corrupted: number;
-  /** Refused by a full inbox. */
+  /** Messages rejected because the inbox was full. */
   rejected: number;
 }
 
@@ -29,10 +30,13 @@ export interface RobotTally {
   total: number;
   restarts: number;
   lamport: number;
-  /** This incarnation has ended and reported it. */
+  /** Whether the current generation has reported that it stopped. */
   stopped: boolean;
-  /** What keeps this life, which is done, from claiming or from its file; empty when nothing does. */
-  hindrance: string;
+  /**
+   * Why the current generation cannot claim the winner key or write its file; empty if it is not
+   * blocked.
+   */
+  blockedReason: string;
 }
 
 export interface WrittenFile {
@@ -42,7 +46,7 @@ export interface WrittenFile {
   readonly sha256: string;
 }
 
-/** Why a run broke an invariant, newest last; a few are kept. */
+/** Number of recent invariant violation reasons to retain. */
 const VIOLATIONS_KEPT_MAX = 20;
 
 export class RunTally {
@@ -56,7 +60,7 @@ export class RunTally {
     rejected: 0,
   };
   readonly robots = new Map<string, RobotTally>();
-  /** How often each rule of the fault plan fired, by its description. */
+  /** Number of times each fault rule fired, keyed by its description. */
   readonly fired = new Map<string, number>();
   readonly violationReasons: string[] = [];
   payloadMessages = 0;
@@ -64,26 +68,31 @@ export class RunTally {
   restarts = 0;
   violations = 0;
   quarantined = 0;
-  /** Robots that held the winner key; a later life of one repeats its claim. */
+  /**
+   * Robots that have held the winner key. This is a set because a restarted winner repeats its
+   * claim.
+   */
   readonly claimants = new Set<string>();
   winner: string | undefined;
   written: WrittenFile | undefined;
-  /** When the last of `places` robots first knew every word, on the scale of the events. */
+  /** Event time at which the robots of all slots first knew every word. */
   convergedAtMs: number | undefined;
-  readonly #places: readonly string[];
+  readonly #slots: readonly string[];
   readonly #lastSeqs = new Map<string, number>();
 
-  /** @param places Robots that must know every word before the run counts as converged. */
-  constructor(places: readonly string[]) {
-    this.#places = places;
+  /** @param slots Robots that must know every word before the run counts as converged. */
+  constructor(slots: readonly string[]) {
+    this.#slots = slots;
   }
 
-  /** How many robots claimed the winner key with success: more than one means that a claim was lost. */
+  /** Number of robots that claimed the winner key. More than one means that Redis lost a claim. */
   get claims(): number {
     return this.claimants.size;
   }
 
-  /** Robots of this run that know every word now, those that joined without a share too. */
+  /**
+   * Number of robots that currently know every word, including those that joined without a share.
+   */
   get complete(): number {
     return this.completeAmong([...this.robots.keys()]);
   }
@@ -96,7 +105,7 @@ export class RunTally {
   }
 
   apply(event: HearsayEvent): void {
-    if (event.kind === "planned" || this.#isRepeated(event)) return;
+    if (event.kind === "planned" || this.#isDuplicate(event)) return;
     const count = event.count ?? 1;
     const robot = this.#robot(event);
     switch (event.kind) {
@@ -141,17 +150,17 @@ export class RunTally {
       case "winner":
         this.claimants.add(event.robot);
         this.winner ??= event.robot;
-        robot.hindrance = "";
+        robot.blockedReason = "";
         break;
       case "hindered":
-        if ((event.generation ?? 0) === robot.generation) robot.hindrance = event.reason ?? "";
+        if ((event.generation ?? 0) === robot.generation) robot.blockedReason = event.reason ?? "";
         break;
       case "written":
-        this.#noteFile(event);
-        robot.hindrance = "";
+        this.#recordFile(event);
+        robot.blockedReason = "";
         break;
       case "stopped":
-        // Ignores late events of an earlier incarnation.
+        // Ignore late events from an earlier generation.
         robot.stopped ||= (event.generation ?? 0) === robot.generation;
         break;
       case "started":
@@ -160,11 +169,13 @@ export class RunTally {
       case "quiescent":
         break;
     }
-    this.#noteConvergence(event.atMs ?? 0);
+    this.#checkConvergence(event.atMs ?? 0);
   }
 
-  /** A reporter repeats its last events if a reply was lost. Each incarnation reports in order. */
-  #isRepeated({ robot, generation = 0, seq }: HearsayEvent): boolean {
+  /**
+   * Detects events that were resent after a lost reply. Each generation reports in sequence order.
+   */
+  #isDuplicate({ robot, generation = 0, seq }: HearsayEvent): boolean {
     if (!seq) return false;
     const reporter = `${robot}-${generation}`;
     if (seq <= (this.#lastSeqs.get(reporter) ?? 0)) return true;
@@ -172,18 +183,18 @@ export class RunTally {
     return false;
   }
 
-  /** The robot of an event, updated from that event. */
+  /** Updates and returns the tally of the robot that emitted `event`. */
   #robot(event: HearsayEvent): RobotTally {
     let robot = this.robots.get(event.robot);
     if (robot === undefined) {
-      const nothing = { known: 0, total: 0, restarts: 0, lamport: 0, stopped: false };
-      robot = { host: "", generation: 0, ...nothing, hindrance: "" };
+      const initial = { known: 0, total: 0, restarts: 0, lamport: 0, stopped: false };
+      robot = { host: "", generation: 0, ...initial, blockedReason: "" };
       this.robots.set(event.robot, robot);
     }
     const generation = event.generation ?? 0;
     if (generation < robot.generation) return robot;
     if (generation > robot.generation) {
-      Object.assign(robot, { generation, known: 0, stopped: false, hindrance: "" });
+      Object.assign(robot, { generation, known: 0, stopped: false, blockedReason: "" });
     }
     if (event.host) robot.host = event.host;
     if (event.total) Object.assign(robot, { known: event.known ?? 0, total: event.total });
@@ -200,9 +211,9 @@ export class RunTally {
     if (reason) this.fired.set(reason, (this.fired.get(reason) ?? 0) + count);
   }
 
-  #noteFile(event: HearsayEvent): void {
+  #recordFile(event: HearsayEvent): void {
     const { path, bytes, sha256 } = event.file ?? {};
-    // Not the first that claimed, if the winner channel has forgotten that claim.
+    // The robot that wrote the file wins, even if an earlier claim was lost.
     this.winner = event.robot;
     this.written = {
       robot: event.robot,
@@ -212,8 +223,8 @@ export class RunTally {
     };
   }
 
-  #noteConvergence(atMs: number): void {
+  #checkConvergence(atMs: number): void {
     if (this.convergedAtMs !== undefined) return;
-    if (this.completeAmong(this.#places) === this.#places.length) this.convergedAtMs = atMs;
+    if (this.completeAmong(this.#slots) === this.#slots.length) this.convergedAtMs = atMs;
   }
 }

@@ -1,5 +1,5 @@
 /**
- * The data that views of a run show, and the result of a run.
+ * Types for displaying a run and its outcome.
  *
  * @module
  */
@@ -13,35 +13,39 @@ export interface RunView {
   readonly config: RunConfig;
   readonly run: string;
   readonly tally: RunTally;
-  /** On the scale of `monotonicNowMs`, as all times of the tally are. */
+  /** Start time on the `monotonicNowMs` clock, like all times in the tally. */
   readonly startedAtMs: number;
-  /** The robots that were dealt a share, in order; others may have joined. */
-  readonly places: readonly RobotId[];
-  /** The rules that the run began with, in words, as in `tally.fired`. */
+  /** The robots that were assigned a share, in order. Others may have joined later. */
+  readonly slots: readonly RobotId[];
+  /** Descriptions of the initial fault rules, matching the keys of `tally.fired`. */
   readonly rules: readonly string[];
-  /** Entries in each inbox, if the watcher wants to know. */
+  /** Number of entries in each inbox. Only polled if the watcher sets `wantsBacklogs`. */
   readonly backlogs?: ReadonlyMap<string, number>;
   readonly state: RunState | undefined;
 }
 
-/** Observes a run and never decides. */
+/** Displays a run without affecting it. */
 export interface RunWatcher {
-  /** Whether the inboxes must be counted, which costs Redis some work. @default false */
+  /** Whether to poll inbox sizes, which adds load on Redis. @default false */
   readonly wantsBacklogs?: boolean;
-  /** It draws on the terminal, so logs go to log.jsonl in the run's folder. @default false */
+  /**
+   * Whether the watcher draws on the terminal. If so, logs go to log.jsonl in the run's directory.
+   *
+   * @default false
+   */
   readonly ownsTerminal?: boolean;
-  /** Shows a line about the set-up. */
+  /** Prints a setup message. */
   note(line: string): void;
-  /** Called for new events, and regularly without any. */
+  /** Called with new events, and periodically when there are none. */
   update(view: RunView, events: readonly HearsayEvent[]): void;
   close(): void;
 }
 
 export interface RunOutcome {
   readonly result: RunResult;
-  /** Empty if there are none. */
+  /** Reasons why the run failed; empty on success. */
   readonly problems: readonly string[];
   readonly directory: string;
-  /** Rules of the fault plan that never fired, in words. */
+  /** Descriptions of the fault rules that never fired. */
   readonly neverFired: readonly string[];
 }

@@ -1,13 +1,13 @@
 /**
- * A run on a terminal, live: one picture that is drawn over in place, ten times a second at most.
- * The last one stays above the result.
+ * Live terminal view of a run, redrawn in place up to ten times a second. The last frame stays on
+ * screen above the result.
  *
  * @module
  */
 import { monotonicNowMs } from "../../../robots/platform/clock.ts";
 import type { RunView, RunWatcher } from "./run_view.ts";
 import { Cursor, type Signals } from "../../ui/terminal/cursor.ts";
-import { knowledge } from "./footer.ts";
+import { knownFraction } from "./footer.ts";
 import { frame } from "./frame.ts";
 import type { Glyphs } from "../../ui/terminal/glyphs.ts";
 import { renderLine } from "../../ui/terminal/line.ts";
@@ -17,17 +17,17 @@ import type { Terminal } from "../../ui/terminal/terminal.ts";
 import { plainText } from "../../ui/terminal/text.ts";
 import { Trail } from "./trail.ts";
 
-/** Ten pictures a second look alive and cost a terminal little. */
+/** Ten frames per second look smooth and are cheap to render. */
 const FRAME_MS = 100;
 
-/** If the terminal does not report its size. */
+/** Fallback for terminals that do not report their size. */
 const COLUMNS_DEFAULT = 80;
 const ROWS_DEFAULT = 24;
 
 export interface TerminalViewOptions {
   readonly glyphs: Glyphs;
   readonly color: boolean;
-  /** On the scale of the view's times. @default monotonicNowMs */
+  /** Clock with the same time base as the view. @default monotonicNowMs */
   readonly now?: () => number;
   /** @default process */
   readonly signals?: Signals;
@@ -55,7 +55,7 @@ export class TerminalView implements RunWatcher {
   }
 
   note(line: string): void {
-    this.#painter.above(plainText(line));
+    this.#painter.printAbove(plainText(line));
   }
 
   /** Stores the view. A timer draws it, so the clock advances without events. */
@@ -64,7 +64,8 @@ export class TerminalView implements RunWatcher {
     this.#view = view;
     if (!first) return;
     this.#cursor.hide();
-    // Timers run before signals are handled: back from the background, a SIGCONT comes first.
+    // Timers run before signal handlers. Defer drawing so that SIGCONT is handled first after a
+    // suspend.
     this.#timer = setInterval(() => setImmediate(() => this.#draw()), FRAME_MS);
     this.#draw();
   }
@@ -82,13 +83,13 @@ export class TerminalView implements RunWatcher {
     if (view === undefined) return;
     const { glyphs, color } = this.#options;
     const nowMs = this.#now();
-    this.#trail.add(knowledge(robotRows(view)), nowMs);
+    this.#trail.add(knownFraction(robotRows(view)), nowMs);
     const columns = this.#terminal.columns || COLUMNS_DEFAULT;
     const rows = this.#terminal.rows || ROWS_DEFAULT;
     const lines = frame(view, {
-      // The last column stays free: a full line wraps in some terminals and not in others.
+      // Leave the last column empty, because some terminals wrap a full line.
       columns: columns - 1,
-      // The cursor needs the line below.
+      // Reserve the last line for the cursor.
       lines: rows - 1,
       nowMs,
       trail: this.#trail.samples,

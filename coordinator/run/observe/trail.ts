@@ -1,11 +1,11 @@
 /**
- * A value over time in bounded memory: when it is full, every second sample goes and samples are
- * taken half as often, so that it always reaches back to the beginning.
+ * A time series in bounded memory. When full, it drops every other sample and halves the sampling
+ * rate, so it always covers the whole run.
  *
  * @module
  */
 
-/** More than any terminal has columns for a sparkline. */
+/** More samples than the widest sparkline can show. */
 const SAMPLES_MAX = 256;
 
 export class Trail {
@@ -18,12 +18,12 @@ export class Trail {
     this.#periodMs = periodMs;
   }
 
-  /** Oldest first, evenly spaced. */
+  /** The evenly spaced samples, oldest first. */
   get samples(): readonly number[] {
     return this.#samples;
   }
 
-  /** Takes a sample, unless the last one was too short a time ago. */
+  /** Records a sample if the sampling interval has elapsed. */
   add(value: number, nowMs: number): void {
     if (nowMs < this.#nextMs) return;
     this.#samples.push(value);

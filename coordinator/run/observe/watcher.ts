@@ -1,5 +1,5 @@
 /**
- * Chooses how a run is shown.
+ * Chooses between the live terminal view and plain output.
  *
  * @module
  */
@@ -15,7 +15,7 @@ export interface WatcherOptions {
   readonly live: boolean;
 }
 
-/** Where it may be shown: the process's own streams, unless a test brings others. */
+/** Environment and output streams. Tests substitute their own. */
 export interface WatcherEnvironment {
   readonly env: NodeJS.ProcessEnv;
   readonly stdout: NodeJS.WritableStream & Output;
@@ -26,7 +26,7 @@ export function makeWatcher(
   { json, live }: WatcherOptions,
   { env, stdout, stderr }: WatcherEnvironment = process,
 ): RunWatcher {
-  // A reader that goes away (`hearsay run | head`) or a closed terminal must not end the run.
+  // A closed pipe (`hearsay run | head`) or terminal must not end the run.
   for (const stream of [stdout, stderr]) stream.on("error", () => {});
   if (json) return new PlainView(stderr);
   if (!live || !canRedraw(stdout, env)) return new PlainView(stdout);

@@ -1,22 +1,22 @@
 /**
- * How many of a run's robots each host should run. Pure.
+ * Computes how many robots each host should run.
  *
  * @module
  */
 
-/** A host, as it announces itself. */
+/** The ID and capacity that a host announces. */
 export interface HostLoad {
-  /** Unique to the process. */
+  /** Unique ID of the host process. */
   readonly id: string;
-  /** Robots that it may run at most. */
+  /** Maximum number of robots that the host can run. */
   readonly capacity: number;
 }
 
 /**
- * Spreads `robots` as evenly as the capacities allow. Every host computes the same from the same
- * announcements, so nobody has to decide.
+ * Distributes `robots` as evenly as the capacities allow. The result is deterministic, so hosts
+ * agree without a leader.
  *
- * @returns The share of each host, by id.
+ * @returns The number of robots for each host ID.
  */
 export function fairShares(hosts: readonly HostLoad[], robots: number): Map<string, number> {
   const sorted = [...hosts].sort((a, b) => (a.id < b.id ? -1 : 1));

@@ -1,62 +1,66 @@
 /**
- * Decides which robots a host runs: which start requests it accepts, when a robot that died starts
- * again, which one moves to another host, and which must end because its lease is lost. Processes, time,
- * chance and timers are given.
+ * A host's scheduling policy: which start requests to accept, when to restart a robot, which robot
+ * to move to another host, and which to kill after losing its lease. Processes, time, randomness
+ * and timers are injected.
  *
  * @module
  */
 import type { RobotId } from "../../../robots/engine/ids.ts";
-import type { Cancel, Environment } from "../../../robots/engine/surroundings.ts";
+import type { Cancel, Environment } from "../../../robots/engine/environment.ts";
 import { RestartPolicy } from "./restart_policy.ts";
 
 /** How long a lease must be missing before a host requests a start. */
 export const ABANDONED_MS = 1000;
 
-/** How long robots get to end by themselves. */
+/** Grace period for a robot to exit before it is killed. */
 export const STOP_MS_MAX = 2500;
 
 /**
- * `leaving`: told to end here, so that it can run on another host. `ousted`: another host holds its
- * lease, and the exit of the copy here means nothing. `restarting`: it died and waits for its restart,
- * under the lease of this host.
+ * State of a robot on this host.
+ * - `leaving`: asked to exit so that it can move to another host.
+ * - `superseded`: another host holds the lease, so the local process's exit is ignored.
+ * - `restarting`: waiting for a restart while this host keeps the lease.
  */
-type State = "absent" | "starting" | "running" | "leaving" | "ousted" | "restarting";
+type State = "absent" | "starting" | "running" | "leaving" | "superseded" | "restarting";
 
-/** What a host can do to the process of a robot. It exits later. */
+/** Handle to a robot process. Both methods return before the process exits. */
 export interface RobotProcess {
-  /** Asks it to end. */
+  /** Asks the process to exit gracefully. */
   stop(): void;
   kill(): void;
 }
 
-/** What a host knows of a robot. */
+/** A host's record of one robot. */
 export interface HostedRobot<Process extends RobotProcess> {
   readonly robot: RobotId;
   state: State;
-  /** From `running` to its exit. */
+  /** The robot's process, set from start until exit. */
   child?: Process | undefined;
-  /** For its restart, or its exit. No delayed job in Redis, because that would compare two clocks. */
+  /**
+   * Cancels the restart or kill timer. A local timer is used because a delayed BullMQ job would
+   * depend on two clocks.
+   */
   cancelTimer?: Cancel;
   readonly restartPolicy: RestartPolicy;
   /** The highest generation number known here. */
   generation: number;
-  /** Its initial share, restored when Redis has lost its data. */
+  /** The robot's initial share, cached so that it can be restored after Redis loses its data. */
   share?: Uint8Array | undefined;
-  /** How long a command wants it to stay down at least. */
+  /** Minimum downtime requested by a kill command. */
   downMs: number;
-  /** Since when it has had no lease. */
+  /** When the robot was first seen without a lease. */
   unheldSinceMs?: number | undefined;
 }
 
 export interface HostedRobotsOptions extends Environment {
-  /** Releases a robot's lease and requests its start by any host with room. */
-  readonly giveAway: (robot: RobotId) => void;
+  /** Releases a robot's lease and enqueues a start job for any host with spare capacity. */
+  readonly requeue: (robot: RobotId) => void;
 }
 
 export class HostedRobots<Process extends RobotProcess> {
   readonly #options: HostedRobotsOptions;
   readonly #records = new Map<RobotId, HostedRobot<Process>>();
-  /** Robots that this host should run, given the others. */
+  /** This host's fair share of the robots. */
   #share = 0;
   #isOver = false;
 
@@ -64,14 +68,20 @@ export class HostedRobots<Process extends RobotProcess> {
     this.#options = options;
   }
 
-  /** The record of a robot, which may be new. */
-  of(robot: RobotId): HostedRobot<Process> {
-    let it = this.#records.get(robot);
-    if (it === undefined) {
-      it = { robot, state: "absent", restartPolicy: new RestartPolicy(), generation: 0, downMs: 0 };
-      this.#records.set(robot, it);
+  /** Returns a robot's record, creating it if necessary. */
+  recordOf(robot: RobotId): HostedRobot<Process> {
+    let record = this.#records.get(robot);
+    if (record === undefined) {
+      record = {
+        robot,
+        state: "absent",
+        restartPolicy: new RestartPolicy(),
+        generation: 0,
+        downMs: 0,
+      };
+      this.#records.set(robot, record);
     }
-    return it;
+    return record;
   }
 
   /** The processes that run here, in the order in which they were started. */
@@ -79,7 +89,7 @@ export class HostedRobots<Process extends RobotProcess> {
     return [...this.#records.values()].flatMap(({ child }) => child ?? []);
   }
 
-  /** Robots whose leases this host keeps. */
+  /** The robots whose leases this host renews. */
   get held(): RobotId[] {
     return [...this.#records.values()]
       .filter(({ child, state }) => child !== undefined || state === "restarting")
@@ -93,108 +103,116 @@ export class HostedRobots<Process extends RobotProcess> {
     return new Map(known);
   }
 
-  /** Robots that may still start here. One that waits for its restart takes no room. */
-  get room(): number {
-    return this.#share - this.#in("starting", "running", "leaving", "ousted").length;
+  /**
+   * Number of additional robots that this host can start. Robots waiting for a restart do not
+   * count.
+   */
+  get spareCapacity(): number {
+    return this.#share - this.#in("starting", "running", "leaving", "superseded").length;
   }
 
-  /** Whether the run has ended, or this host's part in it. */
+  /** Whether the run has ended or this host is shutting down. */
   get isOver(): boolean {
     return this.#isOver;
   }
 
-  /** From now on nothing is started again. */
+  /** Cancels pending restarts and rejects all further start requests. */
   end(): void {
     this.#isOver = true;
-    for (const it of this.#in("restarting")) it.cancelTimer?.();
-  }
-
-  /** Answers a start request. `start`: acquire its lease, then call `started` or `notStarted`. */
-  request(robot: RobotId): "start" | "running" | "no-room" | "not-wanted" {
-    if (this.#isOver) return "not-wanted";
-    const it = this.of(robot);
-    if (it.state !== "absent") return "running";
-    if (this.room <= 0) return "no-room";
-    it.state = "starting";
-    return "start";
-  }
-
-  started(it: HostedRobot<Process>, child: Process): void {
-    it.child = child;
-    it.state = "running";
-    // Now the last of the processes.
-    this.#records.delete(it.robot);
-    this.#records.set(it.robot, it);
-  }
-
-  /** Another host holds its lease, or its start failed. */
-  notStarted(it: HostedRobot<Process>): void {
-    if (it.state === "starting") it.state = "absent";
+    for (const record of this.#in("restarting")) record.cancelTimer?.();
   }
 
   /**
-   * A robot's process has ended after `livedMs`. Returns the delay before it starts again, or `failed`
-   * when it is given up; `undefined` when this host has nothing more to do with it.
+   * Decides on a start request. After `start`, the caller must acquire the lease and then call
+   * `started` or `notStarted`.
    */
-  exited(it: HostedRobot<Process>, livedMs: number): number | "failed" | undefined {
-    const { state, downMs, restartPolicy } = it;
-    it.cancelTimer?.();
-    [it.state, it.child, it.downMs] = ["absent", undefined, 0];
-    if (this.#isOver || state === "ousted") return undefined;
+  request(robot: RobotId): "start" | "running" | "full" | "ended" {
+    if (this.#isOver) return "ended";
+    const record = this.recordOf(robot);
+    if (record.state !== "absent") return "running";
+    if (this.spareCapacity <= 0) return "full";
+    record.state = "starting";
+    return "start";
+  }
+
+  started(record: HostedRobot<Process>, child: Process): void {
+    record.child = child;
+    record.state = "running";
+    // Reinsert the record to keep the map in start order.
+    this.#records.delete(record.robot);
+    this.#records.set(record.robot, record);
+  }
+
+  /** Cancels a start because it failed or another host holds the lease. */
+  notStarted(record: HostedRobot<Process>): void {
+    if (record.state === "starting") record.state = "absent";
+  }
+
+  /**
+   * Handles a process exit. Returns the restart delay in milliseconds, `failed` if the restart
+   * budget is exhausted, or `undefined` if this host is no longer responsible for the robot.
+   */
+  exited(record: HostedRobot<Process>, uptimeMs: number): number | "failed" | undefined {
+    const { state, downMs, restartPolicy } = record;
+    record.cancelTimer?.();
+    [record.state, record.child, record.downMs] = ["absent", undefined, 0];
+    if (this.#isOver || state === "superseded") return undefined;
     const { random, after } = this.#options;
-    const backoffMs = state === "leaving" ? 0 : restartPolicy.died(livedMs, random);
+    const backoffMs = state === "leaving" ? 0 : restartPolicy.recordCrash(uptimeMs, random);
     if (backoffMs === undefined) return "failed";
     const delayMs = Math.max(backoffMs, downMs);
-    it.state = "restarting";
-    it.cancelTimer = after(delayMs, () => this.restart(it));
+    record.state = "restarting";
+    record.cancelTimer = after(delayMs, () => this.restart(record));
     return delayMs;
   }
 
-  /** Ends the wait of a robot that died; `false` if it does not wait. */
-  restart(it: HostedRobot<Process>): boolean {
-    if (it.state !== "restarting") return false;
-    it.cancelTimer?.();
-    it.state = "absent";
-    this.#options.giveAway(it.robot);
+  /** Restarts a robot immediately. Returns `false` if it was not waiting for a restart. */
+  restart(record: HostedRobot<Process>): boolean {
+    if (record.state !== "restarting") return false;
+    record.cancelTimer?.();
+    record.state = "absent";
+    this.#options.requeue(record.robot);
     return true;
   }
 
-  /** Another host runs this robot now. */
-  lost(robot: RobotId): void {
-    const it = this.of(robot);
-    if (it.state === "restarting") {
-      it.cancelTimer?.();
-      it.state = "absent";
-    } else if (it.child !== undefined) {
-      it.state = "ousted";
-      it.child.kill();
+  /** Kills the robot or cancels its restart because another host has taken the lease. */
+  leaseLost(robot: RobotId): void {
+    const record = this.recordOf(robot);
+    if (record.state === "restarting") {
+      record.cancelTimer?.();
+      record.state = "absent";
+    } else if (record.child !== undefined) {
+      record.state = "superseded";
+      record.child.kill();
     }
   }
 
   /**
-   * Sets how many robots this host should run. Surplus ones move to other hosts, one at a time, because
-   * a robot that moves loses what it has learned. Returns the one that begins to move.
+   * Sets how many robots this host should run. Surplus robots move to other hosts one at a time,
+   * because moving loses their state. Returns the robot that starts moving, if any.
    */
   balance(share: number): RobotId | undefined {
     this.#share = share;
-    if (this.room >= 0 || this.#in("leaving").length > 0) return undefined;
-    const it = this.#in("running").at(-1);
-    const child = it?.child;
-    if (it === undefined || child === undefined) return undefined;
-    it.state = "leaving";
+    if (this.spareCapacity >= 0 || this.#in("leaving").length > 0) return undefined;
+    const record = this.#in("running").at(-1);
+    const child = record?.child;
+    if (record === undefined || child === undefined) return undefined;
+    record.state = "leaving";
     child.stop();
     // A robot that hangs must not block later moves.
-    it.cancelTimer = this.#options.after(STOP_MS_MAX, () => child.kill());
-    return it.robot;
+    record.cancelTimer = this.#options.after(STOP_MS_MAX, () => child.kill());
+    return record.robot;
   }
 
-  /** Robots that have had no lease for a while, given who holds each one's now. */
+  /**
+   * Returns the robots that have had no lease for `ABANDONED_MS`, given the current lease holders.
+   */
   abandoned(holders: ReadonlyMap<RobotId, string | undefined>): RobotId[] {
     const nowMs = this.#options.nowMs();
     return [...holders].flatMap(([robot, holder]) => {
-      const it = this.of(robot);
-      it.unheldSinceMs = holder === undefined ? (it.unheldSinceMs ?? nowMs) : undefined;
-      return nowMs - (it.unheldSinceMs ?? nowMs) >= ABANDONED_MS ? robot : [];
+      const record = this.recordOf(robot);
+      record.unheldSinceMs = holder === undefined ? (record.unheldSinceMs ?? nowMs) : undefined;
+      return nowMs - (record.unheldSinceMs ?? nowMs) >= ABANDONED_MS ? robot : [];
     });
   }
 

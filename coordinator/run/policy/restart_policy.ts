@@ -1,6 +1,5 @@
 /**
- * When a robot that died is started again: soon at first, later each time it dies young, and never
- * again when it has used up its budget. Randomness is an argument.
+ * Restart policy for crashed robots: exponential backoff with jitter and a restart budget.
  *
  * @module
  */
@@ -9,37 +8,37 @@ import type { Random } from "../../../robots/engine/random.ts";
 /** Delay before the first restart. */
 export const BACKOFF_MS_MIN = 100;
 
-/** Longest delay. */
+/** Maximum restart delay. */
 export const BACKOFF_MS_MAX = 5000;
 
-/** A robot that lived this long was healthy: its next restart is quick again. */
+/** Uptime after which a robot is considered healthy and its backoff resets. */
 export const HEALTHY_MS = 1000;
 
-/** Young deaths in a row, some 50 s of them: a robot that needs more is broken. */
-export const YOUNG_DEATHS_MAX = 15;
+/** Consecutive early crashes (about 50 s in total) after which a robot is no longer restarted. */
+export const EARLY_CRASHES_MAX = 15;
 
 /**
- * The shortest pause between two kills, each of any of `robots`, that leaves them healthy lives on
- * average. Below it the delays of most robots grow to the longest, and the few that live are killed
- * all the sooner: perhaps nobody ever wins.
+ * Returns the shortest interval between random kills that keeps the average uptime at `HEALTHY_MS`.
+ * Below it, most robots reach the maximum backoff and the rest are killed even sooner, so the run
+ * may never finish.
  */
 export function killEveryMsMin(robots: number): number {
   return Math.ceil(HEALTHY_MS / robots);
 }
 
-/** Watches one robot's deaths. */
+/** Tracks the crashes of one robot. */
 export class RestartPolicy {
-  #youngDeaths = 0;
+  #earlyCrashes = 0;
 
   /**
-   * A robot died after `livedMs`. Returns the delay before its restart: exponential, with a jitter
-   * of half of it, so that robots that died together do not come back together; `undefined` when
-   * the budget is spent.
+   * Records a crash and returns the restart delay, or `undefined` if the budget is exhausted. The
+   * delay is exponential with 50% jitter, so that robots that crash together do not restart
+   * together.
    */
-  died(livedMs: number, random: Random): number | undefined {
-    this.#youngDeaths = livedMs >= HEALTHY_MS ? 0 : this.#youngDeaths + 1;
-    if (this.#youngDeaths > YOUNG_DEATHS_MAX) return undefined;
-    const exponent = Math.max(0, this.#youngDeaths - 1);
+  recordCrash(uptimeMs: number, random: Random): number | undefined {
+    this.#earlyCrashes = uptimeMs >= HEALTHY_MS ? 0 : this.#earlyCrashes + 1;
+    if (this.#earlyCrashes > EARLY_CRASHES_MAX) return undefined;
+    const exponent = Math.max(0, this.#earlyCrashes - 1);
     const backoffMs = Math.min(BACKOFF_MS_MIN * 2 ** exponent, BACKOFF_MS_MAX);
     return Math.round(backoffMs * (0.5 + random() / 2));
   }

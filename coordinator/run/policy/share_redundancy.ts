@@ -1,18 +1,18 @@
 /**
- * Whether a robot's share may be destroyed: a word that nobody else was dealt would be lost for good,
- * and no protocol survives that. Pure.
+ * Decides whether fault injection may delete a share. No protocol can recover a word whose last
+ * copy is destroyed.
  *
  * @module
  */
 import { secretCodec } from "../../../robots/secret/codec.ts";
 
 /**
- * Whether every word of the share of `robot` is in another share, too; a robot without one has
- * nothing to lose.
+ * Checks that every word in the share of `robot` is also in another share. Returns true if the
+ * robot has no share.
  *
- * @param shares All shares that still exist, by robot, as they are kept.
+ * @param shares All remaining encoded shares, by robot.
  */
-export function mayForget(
+export function isShareRedundant(
   shares: ReadonlyMap<string, Uint8Array>,
   robot: string,
   wordCount: number,

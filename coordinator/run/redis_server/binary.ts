@@ -1,5 +1,5 @@
 /**
- * Finds the program of a Redis server on this machine.
+ * Locates a Redis server executable on this machine.
  *
  * @module
  */
@@ -11,24 +11,24 @@ import { findOnPath, isExecutable } from "../../../robots/platform/executable.ts
 
 export interface RedisBinary {
   readonly path: string;
-  /** Where its own shared libraries are (LD_LIBRARY_PATH), if it brings some along. */
+  /** LD_LIBRARY_PATH for the shared libraries bundled with the executable, if any. */
   readonly libraryPath?: string;
-  /** Its path, or `unpacked from Debian`. */
+  /** Where the executable came from, for display: its path, or a note that it was unpacked. */
   readonly origin: string;
 }
 
-/** Valkey first: it is the one that distributions maintain. */
+/** Prefer Valkey, which Linux distributions actively maintain. */
 const SERVERS = ["valkey-server", "redis-server"];
-/** `--version` takes milliseconds; a binary that hangs is not worth more. */
+/** Timeout for `--version`, which normally takes milliseconds. */
 const VERSION_MS_MAX = 5_000;
 
-/** The first Redis server on `env.PATH`, if any. Not on Windows, where none is native. */
+/** Returns the first Redis server on `env.PATH`, if any. Windows has no native build. */
 export function redisOnPath(env: NodeJS.ProcessEnv): RedisBinary | undefined {
   const path = SERVERS.map((server) => findOnPath(server, env)).find(Boolean);
   return path === undefined ? undefined : { path, origin: path };
 }
 
-/** The Redis server below `root`, the root of unpacked packages, if there is one. */
+/** Returns the Redis server in the packages unpacked at `root`, if any. */
 export function redisBelow(root: string, origin: string): RedisBinary | undefined {
   for (const server of SERVERS) {
     const path = join(root, "usr/bin", server);
@@ -38,7 +38,7 @@ export function redisBelow(root: string, origin: string): RedisBinary | undefine
   return undefined;
 }
 
-/** The version that `binary` names; undefined when it does not run here. */
+/** Returns the version reported by `binary`, or `undefined` if it cannot be executed. */
 export async function versionOf(binary: RedisBinary): Promise<string | undefined> {
   try {
     const { stdout } = await promisify(execFile)(binary.path, ["--version"], {
@@ -57,7 +57,7 @@ export function environmentOf(binary: RedisBinary): NodeJS.ProcessEnv {
   return libraryPath === undefined ? process.env : { ...process.env, LD_LIBRARY_PATH: libraryPath };
 }
 
-/** The multi-arch folders that the packages brought, such as `usr/lib/aarch64-linux-gnu`. */
+/** Lists the multiarch library directories under `root`, such as `usr/lib/aarch64-linux-gnu`. */
 export function libraryDirectories(root: string): string[] {
   return ["usr/lib", "lib"]
     .map((directory) => join(root, directory))

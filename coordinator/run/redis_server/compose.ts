@@ -1,5 +1,5 @@
 /**
- * The Redis of docker-compose.yml, for machines that have a container engine but no Redis.
+ * Starts Redis with docker-compose.yml on machines that have Docker but no Redis.
  *
  * @module
  */
@@ -8,34 +8,40 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 
-const ROOT = join(import.meta.dirname, "../../..");
-/** A running engine answers within a second. */
+import { PACKAGE_ROOT } from "../../../robots/platform/paths.ts";
+
+/** Timeout for Docker queries. A running engine responds within a second. */
 const ENGINE_MS_MAX = 5_000;
-/** The image may have to be pulled. */
+/** Timeout for `docker compose up`, which may have to pull the image. */
 const UP_MS_MAX = 120_000;
 
 /**
- * Starts the `redis` service, or finds it running. It stays up afterwards: other runs may use it.
+ * Starts the `redis` service if needed. It is left running because other runs may use it.
  *
- * @returns its URL.
- * @throws Error (one line) when there is no engine, or the service does not become healthy.
+ * @returns The Redis URL.
+ * @throws Error if Docker is unavailable or the service does not become healthy.
  */
 export async function composeRedis(
   log: (line: string) => void,
   env: NodeJS.ProcessEnv = process.env,
 ): Promise<string> {
-  const file = join(ROOT, "docker-compose.yml");
-  if (!existsSync(file)) throw new Error("no docker-compose.yml");
+  const file = join(PACKAGE_ROOT, "docker-compose.yml");
+  if (!existsSync(file)) throw new Error("docker-compose.yml not found");
   await docker(
     ["version", "--format", "{{.Server.Version}}"],
     ENGINE_MS_MAX,
-    "no engine answers",
+    "the Docker engine is not responding",
     env,
   );
-  log("No Redis here: starting the one of docker-compose.yml…");
+  log("No Redis found: starting one with docker compose…");
   const compose = ["compose", "--file", file];
   await docker([...compose, "up", "-d", "--wait", "redis"], UP_MS_MAX, "compose up failed", env);
-  const port = await docker([...compose, "port", "redis", "6379"], ENGINE_MS_MAX, "no port", env);
+  const port = await docker(
+    [...compose, "port", "redis", "6379"],
+    ENGINE_MS_MAX,
+    "cannot determine the published port",
+    env,
+  );
   return `redis://${port.replace(/^0\.0\.0\.0:/, "127.0.0.1:")}`;
 }
 
@@ -50,6 +56,6 @@ async function docker(
     return stdout.trim();
   } catch (error) {
     const missing = (error as NodeJS.ErrnoException).code === "ENOENT";
-    throw new Error(missing ? "no docker here" : failure, { cause: error });
+    throw new Error(missing ? "docker not found" : failure, { cause: error });
   }
 }

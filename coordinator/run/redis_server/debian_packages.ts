@@ -1,6 +1,6 @@
 /**
- * Gets a program from the package archives of Debian or Ubuntu, without root and without touching the
- * system: apt works in folders of its own and nothing is installed, only unpacked.
+ * Downloads a program from the Debian or Ubuntu repositories without root privileges. The system is
+ * not modified: apt uses temporary directories, and packages are unpacked instead of installed.
  *
  * @module
  */
@@ -9,35 +9,39 @@ import { mkdir, mkdtemp, readdir, rename, rm, stat, writeFile } from "node:fs/pr
 import { basename, join } from "node:path";
 import { promisify } from "node:util";
 
-/** A program in a folder of its own, such as `.cache/redis`. */
+/** A program to unpack into its own directory, such as `.cache/redis`. */
 export interface UnpackedProgram {
-  /** Holds the folder, and what is unfinished. */
+  /** Parent of the program's directory and of partial downloads. */
   readonly cacheDir: string;
   readonly directoryName: string;
-  /** What to unpack, with all that this system lacks for it. The first that the archives have counts. */
+  /**
+   * Alternative package lists. The first available list is unpacked with its missing dependencies.
+   */
   readonly packages: readonly (readonly string[])[];
-  /** Whether what was unpacked below `root` runs here. */
+  /** Checks that the program unpacked at `root` runs on this machine. */
   readonly runs: (root: string) => Promise<boolean>;
 }
 
-/** The lists of all archives are 10 to 30 MB; a bad line needs a minute for them. */
+/** Package indexes total 10 to 30 MB, which takes a minute on a slow connection. */
 const UPDATE_MS_MAX = 90_000;
-/** A browser is 100 MB, a Redis 1.4 MB. */
+/** Download timeout, sized for a browser (100 MB). Redis is 1.4 MB. */
 const DOWNLOAD_MS_MAX = 180_000;
 /** Unpacking the largest package takes three seconds. */
 const EXTRACT_MS_MAX = 60_000;
-/** A folder this old belongs to a run that was killed: all limits together are less. */
+/**
+ * A partial download older than this was left by a killed process; it exceeds the sum of all
+ * timeouts.
+ */
 const ABANDONED_MS = 15 * 60_000;
-/** What apt writes is read only for the reason of a failure. */
+/** Buffer size for apt output, which is only used to report failures. */
 const OUTPUT_BYTES_MAX = 8 * 1024 * 1024;
 
 /**
- * Downloads and unpacks a program. Its folder is renamed last, so an incomplete one is never used; of two
- * concurrent calls the first wins.
+ * Downloads and unpacks a program. The directory is renamed into place last, so a partial download
+ * is never used. If two calls race, the first to finish wins.
  *
- * @returns The folder, which is the root of what was unpacked.
- * @throws Error (one line) when this is no Debian, the archives cannot be reached or the program
- * does not run here.
+ * @returns The root directory of the unpacked packages.
+ * @throws Error if apt is missing, the repositories are unreachable or the program does not run.
  */
 export async function unpackProgram(
   program: UnpackedProgram,
@@ -55,8 +59,9 @@ export async function unpackProgram(
     for (const archive of archives) {
       await run("dpkg-deb", ["-x", archive, root], EXTRACT_MS_MAX, env);
     }
-    if (!(await runs(root))) throw new Error(`the unpacked ${directoryName} does not run here`);
-    // Another call may have been quicker.
+    if (!(await runs(root)))
+      throw new Error(`the unpacked ${directoryName} does not run on this machine`);
+    // A concurrent call may have finished first.
     if (!(await runs(finished))) await replace(finished, root, join(work, "broken"));
   } finally {
     await rm(work, { recursive: true, force: true });
@@ -64,7 +69,7 @@ export async function unpackProgram(
   return finished;
 }
 
-/** Lets apt fetch packages and what they need beyond this system; the files' names. */
+/** Downloads the packages and their missing dependencies, and returns the .deb paths. */
 async function download(
   work: string,
   packages: UnpackedProgram["packages"],
@@ -79,18 +84,19 @@ async function download(
   try {
     await run("apt-get", [...apt, "update"], UPDATE_MS_MAX, env);
   } catch (error) {
-    // One archive that does not answer is no reason to stop: another may have the package.
+    // Continue if one repository is unreachable, since another may have the package.
     reason = (error as Error).message;
   }
   for (const names of packages) {
-    // What is installed is wanted, too: fonts, for example, have to be in this folder.
+    // Also download packages that are already installed: fonts, for example, must be in this
+    // directory.
     const install = ["install", "--reinstall", "--no-install-recommends", "--download-only"];
     try {
       await run("apt-get", [...apt, ...install, ...names], DOWNLOAD_MS_MAX, env);
       const directory = join(work, "cache/archives");
       const files = (await readdir(directory)).filter((file) => file.endsWith(".deb"));
       if (files.length > 0) return files.map((file) => join(directory, file));
-      reason ||= `apt-get downloads nothing for ${names.join(" ")}`;
+      reason ||= `apt-get downloaded nothing for ${names.join(" ")}`;
     } catch (error) {
       reason ||= (error as Error).message;
     }
@@ -98,7 +104,7 @@ async function download(
   throw new Error(reason);
 }
 
-/** Read after the system's settings, so it can also clear the commands that they would run. */
+/** Builds the apt configuration. It is read after the system's, so it can clear system hooks. */
 function aptConfig(work: string): string {
   return `Dir::State::lists "${work}/lists";
 Dir::Cache "${work}/cache";
@@ -115,7 +121,10 @@ Acquire::https::Timeout "10";
 `;
 }
 
-/** Gives `root` its final name. A folder that is not empty cannot be replaced: what does not run gets out of the way. */
+/**
+ * Renames `root` to `finished`. A broken copy is moved aside first, because `rename` cannot replace
+ * a non-empty directory.
+ */
 async function replace(finished: string, root: string, broken: string): Promise<void> {
   await rename(finished, broken).catch(ignore("ENOENT"));
   await rename(root, finished).catch(ignore("ENOTEMPTY", "EEXIST"));
@@ -131,7 +140,7 @@ async function removeAbandoned(cacheDir: string, directoryName: string): Promise
   }
 }
 
-/** @throws Error with one line: the command and its last error. */
+/** Runs a command. @throws Error with the command name and one line of its error output. */
 async function run(
   command: string,
   args: string[],
@@ -156,10 +165,10 @@ async function run(
       stderr?: string;
     };
     const reason = (text: string): Error => new Error(text, { cause: error });
-    if (code === "ENOENT") throw reason(`no ${basename(command)} here`);
-    if (killed) throw reason(`${command} took more than ${timeoutMs / 1000} s`);
-    const said = stderr.split("\n").find((line) => /^(E|Err|W|dpkg)/.test(line)) ?? stderr.trim();
-    throw reason(`${command} failed: ${said.slice(0, 200)}`);
+    if (code === "ENOENT") throw reason(`${basename(command)} not found`);
+    if (killed) throw reason(`${command} timed out after ${timeoutMs / 1000} s`);
+    const detail = stderr.split("\n").find((line) => /^(E|Err|W|dpkg)/.test(line)) ?? stderr.trim();
+    throw reason(`${command} failed: ${detail.slice(0, 200)}`);
   }
 }
 

@@ -1,5 +1,5 @@
 /**
- * Finds a Redis, or starts one, so that a fresh machine needs nothing but this repository.
+ * Finds or starts a Redis server, so that a fresh clone runs without further setup.
  *
  * @module
  */
@@ -13,59 +13,74 @@ import { cachedRedis, unpackRedis } from "./unpack.ts";
 import { redactRedisUrl } from "../../../robots/redis/url.ts";
 
 export interface FindOptions {
-  /** The value of `--redis`. Then, or with HEARSAY_REDIS or REDIS_URL, nothing else is tried. */
+  /** The value of `--redis`. If this, HEARSAY_REDIS or REDIS_URL is set, there is no fallback. */
   readonly url?: string | undefined;
-  /** With HEARSAY_REDIS_PRIVATE=1 a Redis that happens to run on this machine is left alone. */
+  /**
+   * Environment variables. HEARSAY_REDIS_PRIVATE=1 skips a Redis already running on this machine.
+   */
   readonly env: NodeJS.ProcessEnv;
-  /** Where an unpacked server is kept: `.cache` of the repository. */
+  /** Cache directory for a downloaded server. */
   readonly cacheDir: string;
-  /** Receives a line for each slow step. */
+  /** Receives a progress message before each slow step. */
   readonly log: (line: string) => void;
   /** @default "redis://127.0.0.1:6379" */
   readonly localUrl?: string;
+  /** Whether a Redis package or container image may be downloaded. @default true */
+  readonly allowDownload?: boolean;
 }
 
 export interface FoundRedis {
-  /** Holds the password, if there is one: show `source` instead. */
+  /** Connection URL. It may contain a password, so display `source` instead. */
   readonly url: string;
   readonly source: string;
   readonly info: RedisInfo;
-  /** Started by this process, and ended with it. */
+  /** Whether this process started the server. A private server exits with this process. */
   readonly private: boolean;
-  /** Problems that may occur with it. */
+  /** Warnings about the server's configuration. */
   readonly warnings: readonly string[];
-  /** Ends it if it is private. Idempotent, in bounded time, never rejects. */
+  /** Stops the server if it is private. Idempotent, finishes in bounded time and never rejects. */
   readonly stop: () => Promise<void>;
 }
 
-/** It may be on another continent, or on a machine that is busy. Where there is none nothing waits. */
-const ANSWER_MS_MAX = 5_000;
+/** Generous enough for a remote or busy server. A refused connection fails immediately. */
+const PROBE_TIMEOUT_MS = 5_000;
 export const LOCAL_URL = "redis://127.0.0.1:6379";
-/** BullMQ's timing follows Redis's own clock: below this its ticks are visibly late. */
+/**
+ * BullMQ's timer resolution depends on the Redis `hz` setting. Below this value, ticks are
+ * noticeably late.
+ */
 const HZ_MIN = 100;
 
 /**
- * Tries the ways to a Redis, the cheapest first: the one that is named; one on this machine; a
- * private one from an installed, then from an unpacked server; one in a container.
+ * Tries each source of Redis, cheapest first: the configured URL, a running local server, an
+ * installed executable, a cached or downloaded executable, and a container.
  *
- * @throws UserError when the named one cannot be used, or when nothing works: then it lists what
- * was tried and what to install.
+ * @throws UserError if the configured server is unusable, or if every source fails. In the latter
+ *   case the message lists the attempts and suggests what to install.
  */
 export async function findRedis(options: FindOptions): Promise<FoundRedis> {
-  const { env, cacheDir, log, localUrl = LOCAL_URL } = options;
-  const named = [options.url, env["HEARSAY_REDIS"], env["REDIS_URL"]].find((url) => url);
-  if (named !== undefined) {
-    const info = await probe(named, ANSWER_MS_MAX, env);
-    return external(named, info, `Redis ${info.version} at ${redactRedisUrl(named)}`);
+  const { env, cacheDir, log, localUrl = LOCAL_URL, allowDownload = true } = options;
+  const configuredUrl = [options.url, env["HEARSAY_REDIS"], env["REDIS_URL"]].find((url) => url);
+  if (configuredUrl !== undefined) {
+    const info = await probe(configuredUrl, PROBE_TIMEOUT_MS, env);
+    return external(
+      configuredUrl,
+      info,
+      `Redis ${info.version} at ${redactRedisUrl(configuredUrl)}`,
+    );
   }
 
   const steps: [string, () => Promise<FoundRedis>][] = [
     ["127.0.0.1:6379", () => local(localUrl, env)],
     ["PATH", () => startPrivate(redisOnPath(env))],
     [".cache/redis", () => startPrivate(cachedRedis(cacheDir))],
-    ["packages", async () => startPrivate(await unpackRedis(cacheDir, log, env))],
-    ["docker", () => container(log, env)],
   ];
+  if (allowDownload) {
+    steps.push(
+      ["packages", async () => startPrivate(await unpackRedis(cacheDir, log, env))],
+      ["docker", () => container(log, env)],
+    );
+  }
   const tried: string[] = [];
   for (const [name, step] of steps) {
     try {
@@ -74,12 +89,13 @@ export async function findRedis(options: FindOptions): Promise<FoundRedis> {
       tried.push(`${name}: ${(error as Error).message}`);
     }
   }
-  throw new UserError(noRedis(tried, env));
+  const hint = allowDownload ? "" : "; to download Redis automatically, pass --download-redis";
+  throw new UserError(noRedis(tried, env) + hint);
 }
 
 async function local(url: string, env: NodeJS.ProcessEnv): Promise<FoundRedis> {
   if (env["HEARSAY_REDIS_PRIVATE"] === "1") throw new Error("skipped, HEARSAY_REDIS_PRIVATE=1");
-  const info = await probe(url, ANSWER_MS_MAX, env);
+  const info = await probe(url, PROBE_TIMEOUT_MS, env);
   return external(url, info, `Redis ${info.version} at ${url}`);
 }
 
@@ -92,24 +108,25 @@ async function startPrivate(binary: RedisBinary | undefined): Promise<FoundRedis
 
 async function container(log: (line: string) => void, env: NodeJS.ProcessEnv): Promise<FoundRedis> {
   const url = await composeRedis(log, env);
-  const info = await probe(url, ANSWER_MS_MAX);
-  return external(url, info, `Redis ${info.version} in a container at ${url}, which stays up`);
+  const info = await probe(url, PROBE_TIMEOUT_MS);
+  return external(url, info, `Redis ${info.version} in a container at ${url} (left running)`);
 }
 
 function external(url: string, info: RedisInfo, source: string): FoundRedis {
-  const shown = redactRedisUrl(url);
+  const redactedUrl = redactRedisUrl(url);
   const warnings: string[] = [];
   if (info.hz !== undefined && info.hz < HZ_MIN) {
     const ms = Math.round(1000 / info.hz);
     warnings.push(
-      `Redis at ${shown} runs with hz ${info.hz}: BullMQ's ticks will be late below periods of ${ms} ms (1/hz); set \`CONFIG SET hz ${HZ_MIN}\` or use --ticks timer`,
+      `Redis at ${redactedUrl} runs with hz ${info.hz}: BullMQ ticks will be late at intervals below ${ms} ms (1/hz); run \`CONFIG SET hz ${HZ_MIN}\` or use --ticks timer`,
     );
   }
   const { maxmemoryPolicy = "noeviction", memoryBytesMax } = info;
   if (maxmemoryPolicy !== "noeviction" && memoryBytesMax !== 0) {
-    const full = memoryBytesMax === undefined ? "its memory is" : `its ${memoryBytesMax} bytes are`;
+    const limit =
+      memoryBytesMax === undefined ? "its memory limit" : `its limit of ${memoryBytesMax} bytes`;
     warnings.push(
-      `Redis at ${shown} will throw keys away when ${full} full (maxmemory-policy ${maxmemoryPolicy}); set \`CONFIG SET maxmemory-policy noeviction\``,
+      `Redis at ${redactedUrl} will evict keys when it reaches ${limit} (maxmemory-policy ${maxmemoryPolicy}); run \`CONFIG SET maxmemory-policy noeviction\``,
     );
   }
   return { url, source, info, private: false, warnings, stop: async () => {} };

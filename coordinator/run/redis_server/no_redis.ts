@@ -1,12 +1,12 @@
 /**
- * The message for a machine without a Redis.
+ * The error message shown when no Redis is available.
  *
  * @module
  */
 import { findOnPath } from "../../../robots/platform/executable.ts";
-import { REDIS_VERSION_MIN } from "../../../robots/redis/refusal.ts";
+import { REDIS_VERSION_MIN } from "../../../robots/redis/errors.ts";
 
-/** Package managers and their commands. The first one that is installed counts. */
+/** Install command for each package manager. The first manager found on PATH is suggested. */
 const INSTALL: readonly (readonly [string, string])[] = [
   ["brew", "brew install redis"],
   ["apt-get", "sudo apt-get install redis-server"],
@@ -16,7 +16,9 @@ const INSTALL: readonly (readonly [string, string])[] = [
   ["zypper", "sudo zypper install valkey"],
 ];
 
-/** One line: what to do on this platform, and why each way that was `tried` did not work. */
+/**
+ * Builds a one-line message with installation advice and the reason each attempt in `tried` failed.
+ */
 export function noRedis(
   tried: readonly string[],
   env: NodeJS.ProcessEnv,
@@ -24,7 +26,7 @@ export function noRedis(
 ): string {
   return (
     `cannot find or start a Redis >= ${REDIS_VERSION_MIN}: ${advice(env, platform)}, ` +
-    `or name one with --redis redis://host:6379 (tried ${tried.join("; ")})`
+    `or pass --redis redis://host:6379 (tried ${tried.join("; ")})`
   );
 }
 

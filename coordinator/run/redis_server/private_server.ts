@@ -1,5 +1,6 @@
 /**
- * A Redis of our own: on the loopback, without persistence, gone when we are gone.
+ * A private Redis server that listens on loopback, persists nothing by default and exits with this
+ * process.
  *
  * @module
  */
@@ -11,46 +12,50 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 import { UserError } from "../../../robots/platform/user_error.ts";
 import type { RedisBinary } from "./binary.ts";
-import { spawnGuarded, type Guarded } from "./guard.ts";
+import { spawnGuarded, type GuardedProcess } from "./guard.ts";
 import { probe, type RedisInfo } from "./probe.ts";
 
 export interface PrivateServerOptions {
   /** @default an ephemeral port */
   readonly port?: number;
-  /** Keep an append-only file in this folder, so that a server started there later has the data. */
+  /** Directory for an append-only file, so that data survives a server restart. */
   readonly persistence?: string;
-  /** {@linkcode PrivateServer.url} includes it. */
+  /** Password to require. It is included in {@linkcode PrivateServer.url}. */
   readonly password?: string;
-  /** More options of redis-server, stronger than ours. */
+  /** Extra redis-server arguments, which override the defaults. */
   readonly extraArgs?: readonly string[];
 }
 
 export interface PrivateServer {
   readonly url: string;
   readonly port: number;
-  /** The process of redis-server itself, fit to be killed or stopped by a test. */
+  /** PID of redis-server itself, so that tests can kill or pause it. */
   readonly pid: number;
   readonly info: RedisInfo;
-  /** Resolves with its last words when the server has ended and its folder is gone. */
+  /** Resolves with the last log lines once the server has exited and its directory is removed. */
   readonly exited: Promise<string>;
-  /** Ends the server within 3 s, by force if need be. Idempotent; never rejects. */
+  /** Stops the server within 3 s, using SIGKILL if necessary. Idempotent; never rejects. */
   readonly stop: () => Promise<void>;
 }
 
-/** How often BullMQ's blocked workers are looked at, so a tick is at most 10 ms late. */
-export const PRIVATE_HZ = 100;
+/**
+ * How often per second Redis checks blocked clients. At 100, a BullMQ tick is at most 10 ms late.
+ */
+const PRIVATE_HZ = 100;
 /** Starting takes 10 to 50 ms; a busy machine may need a hundred times as long. */
 const START_MS_MAX = 10_000;
 const START_POLL_MS = 5;
-/** One look: whatever else may have the port need not answer, and then the server has ended. */
-const START_LOOK_MS_MAX = 500;
-/** Another program may take the port between our look and the server's bind, but not often. */
+/**
+ * Timeout for one probe. It is short because another program that holds the port may never respond.
+ */
+const PROBE_TIMEOUT_MS = 500;
+/** Another program occasionally takes the free port before the server binds it. */
 const PORT_ATTEMPTS_MAX = 5;
 
 /**
- * Starts `binary` and waits until it answers.
+ * Starts `binary` and waits until it accepts commands.
  *
- * @throws UserError when it does not start within 10 s or cannot listen on the requested port.
+ * @throws UserError if it does not start within 10 s or cannot listen on the requested port.
  */
 export async function startPrivateServer(
   binary: RedisBinary,
@@ -60,14 +65,14 @@ export async function startPrivateServer(
     try {
       return await startOnce(binary, options.port ?? (await freePort()), options);
     } catch (error) {
-      const again = options.port === undefined && attempt < PORT_ATTEMPTS_MAX;
-      if (!(error instanceof PortTaken)) throw error;
-      if (!again) throw new UserError(error.message);
+      const canRetry = options.port === undefined && attempt < PORT_ATTEMPTS_MAX;
+      if (!(error instanceof PortInUseError)) throw error;
+      if (!canRetry) throw new UserError(error.message);
     }
   }
 }
 
-class PortTaken extends Error {}
+class PortInUseError extends Error {}
 
 async function startOnce(
   binary: RedisBinary,
@@ -78,11 +83,11 @@ async function startOnce(
   const user = password === undefined ? "" : `:${encodeURIComponent(password)}@`;
   const url = `redis://${user}127.0.0.1:${port}`;
   const directory = await mkdtemp(join(tmpdir(), "hearsay-redis-"));
-  let server: Guarded | undefined;
+  let server: GuardedProcess | undefined;
   try {
     const args = serverArgs(port, persistence ?? directory, options);
     server = await spawnGuarded(binary, args, directory);
-    const info = await untilReady(server, url, port);
+    const info = await waitUntilReady(server, url, port);
     const { pid, exited } = server;
     return { url, port, pid, info, exited, stop: server.stop };
   } catch (error) {
@@ -108,34 +113,42 @@ function serverArgs(port: number, directory: string, options: PrivateServerOptio
   return [...args, ...(options.extraArgs ?? [])];
 }
 
-/** Waits until it is this very server that answers on `port`, not another one that has it. */
-async function untilReady(server: Guarded, url: string, port: number): Promise<RedisInfo> {
+/**
+ * Waits until `server` responds on `port`. The PID check rules out another Redis on the same port.
+ */
+async function waitUntilReady(
+  server: GuardedProcess,
+  url: string,
+  port: number,
+): Promise<RedisInfo> {
   const deadlineMs = performance.now() + START_MS_MAX;
   let ended: string | undefined;
-  void server.exited.then((lastWords) => (ended = lastWords));
-  let last = "no answer";
+  void server.exited.then((logTail) => (ended = logTail));
+  let last = "no response";
   while (performance.now() < deadlineMs) {
     if (ended !== undefined) {
       if (/Address already in use/i.test(ended)) {
-        throw new PortTaken(`cannot start a private Redis: port ${port} is taken`);
+        throw new PortInUseError(`cannot start a private Redis: port ${port} is in use`);
       }
       const [line = ""] = ended.trim().split("\n").slice(-1);
-      throw new UserError(`cannot start a private Redis: ${line || "it ended at once"}`);
+      throw new UserError(
+        `cannot start a private Redis: ${line || "the server exited immediately"}`,
+      );
     }
     try {
-      const info = await probe(url, START_LOOK_MS_MAX);
+      const info = await probe(url, PROBE_TIMEOUT_MS);
       if (info.pid === server.pid) return info;
-      last = "another Redis answers on its port";
+      last = "another Redis is listening on the port";
     } catch (error) {
       last = (error as Error).message;
-      if (/it is Redis/.test(last)) throw error;
+      if (/the server is Redis/.test(last)) throw error;
     }
     await sleep(START_POLL_MS);
   }
   throw new UserError(`cannot start a private Redis within ${START_MS_MAX} ms: ${last}`);
 }
 
-/** A port of the loopback that was free a moment ago. */
+/** Finds a free loopback port. The port is not reserved. */
 async function freePort(): Promise<number> {
   const { promise, resolve, reject } = Promise.withResolvers<number>();
   const server = createServer().once("error", reject);

@@ -1,5 +1,5 @@
 /**
- * Looks once at a Redis: is it one, may we in, is it new enough, and how is it set up.
+ * Probes a Redis server for reachability, authentication, version and configuration.
  *
  * @module
  */
@@ -7,49 +7,48 @@ import { Redis } from "ioredis";
 
 import { UserError } from "../../../robots/platform/user_error.ts";
 import { addressOptions } from "../../../robots/redis/connect.ts";
-import { explainFailure, isForbidden, REDIS_VERSION_MIN } from "../../../robots/redis/refusal.ts";
+import { explainFailure, isForbidden, REDIS_VERSION_MIN } from "../../../robots/redis/errors.ts";
 import { redactRedisUrl } from "../../../robots/redis/url.ts";
 
-/** What a Redis reports about itself. Many managed ones do not report everything. */
+/** Fields from the INFO command. Managed services often omit some of them. */
 export interface RedisInfo {
   /** Such as `7.0.15`; Valkey reports the Redis version that it is compatible with. */
   readonly version: string;
-  /** How often per second the server looks at its timers, as configured. */
+  /** Configured frequency of the server's timer checks, per second. */
   readonly hz: number | undefined;
-  /** What it does when its memory is full, such as `noeviction`. */
+  /** Eviction policy, such as `noeviction`. */
   readonly maxmemoryPolicy: string | undefined;
-  /** How much it may keep, 0 without a limit, and how much it keeps now. */
+  /** The `maxmemory` setting; 0 means unlimited. */
   readonly memoryBytesMax: number | undefined;
   readonly memoryBytes: number | undefined;
-  /** How many connections it allows, and how many others have now. */
+  /** The `maxclients` setting. `clients` counts the connections other than the probe's. */
   readonly clientsMax: number | undefined;
   readonly clients: number | undefined;
-  /** A replica that can only be read: where its primary is. */
+  /** Address of the primary, if the server is a read-only replica. */
   readonly replicaOf: string | undefined;
   readonly pid: number | undefined;
 }
 
 /**
- * Connects to the Redis at `url`, sends INFO and disconnects. CONFIG is not used, because managed
- * servers refuse it.
+ * Connects to `url`, sends INFO and disconnects. Avoids CONFIG, which managed services disable.
  *
- * @throws UserError (one line, without the password) when there is no usable Redis or it does not
- * answer within `timeoutMs`.
+ * @throws UserError if the server is unusable or does not respond within `timeoutMs`. The message
+ *   never contains the password.
  */
 export function probe(
   url: string,
   timeoutMs: number,
   env: NodeJS.ProcessEnv = process.env,
 ): Promise<RedisInfo> {
-  return visit(url, { timeoutMs, env }, async (_, info) => info);
+  return withProbedConnection(url, { timeoutMs, env }, async (_, info) => info);
 }
 
 /**
- * Like {@linkcode probe}, and calls `work` with the same connection, which is closed afterwards.
+ * Probes the server, calls `work` with the same connection and then closes it.
  *
- * @throws UserError as `probe` does, also for errors of `work`.
+ * @throws UserError if the probe or `work` fails.
  */
-export async function visit<T>(
+export async function withProbedConnection<T>(
   url: string,
   { timeoutMs, env }: { timeoutMs: number; env: NodeJS.ProcessEnv },
   work: (redis: Redis, info: RedisInfo) => Promise<T>,
@@ -66,15 +65,18 @@ export async function visit<T>(
   // `connect` rejects with "Connection is closed."; only the event has the reason.
   let cause: Error | undefined;
   redis.on("error", (error: Error) => void (cause ??= error));
-  const { promise: late, reject } = Promise.withResolvers<never>();
-  const timer = setTimeout(() => reject(new Error(`no answer within ${timeoutMs} ms`)), timeoutMs);
+  const { promise: timeout, reject } = Promise.withResolvers<never>();
+  const timer = setTimeout(
+    () => reject(new Error(`no response within ${timeoutMs} ms`)),
+    timeoutMs,
+  );
   try {
-    const asked = redis.connect().then(async () => {
-      // ioredis uses database 0 if this one does not exist.
+    const result = redis.connect().then(async () => {
+      // ioredis silently falls back to database 0 if the requested database does not exist.
       if (db !== 0) await redis.select(db);
-      return work(redis, parseInfo(await askInfo(redis)));
+      return work(redis, parseInfo(await fetchInfo(redis)));
     });
-    return await Promise.race([asked, late]);
+    return await Promise.race([result, timeout]);
   } catch (error) {
     if (error instanceof UserError) throw error;
     throw await explainFailure(redactRedisUrl(url), address, cause ?? (error as Error));
@@ -84,19 +86,24 @@ export async function visit<T>(
   }
 }
 
-/** A user who may not send INFO gets the most important fields from HELLO. */
-async function askInfo(redis: Redis): Promise<string> {
+/** Fetches INFO, falling back to HELLO for the essential fields if INFO is not permitted. */
+async function fetchInfo(redis: Redis): Promise<string> {
   try {
     return await redis.info();
   } catch (error) {
     if (!isForbidden(error)) throw error;
     const hello = await redis.hello();
-    const told = (name: string): string => String(hello[hello.indexOf(name) + 1]);
-    return `redis_version:${told("version")}\nredis_mode:${told("mode")}\n`;
+    const field = (name: string): string => String(hello[hello.indexOf(name) + 1]);
+    return `redis_version:${field("version")}\nredis_mode:${field("mode")}\n`;
   }
 }
 
-/** @throws Error when it is of no use: too old, still loading, or no single Redis. */
+/**
+ * Parses an INFO reply.
+ *
+ * @throws Error if the server is too old, still loading or not standalone. `explainFailure`
+ *   recognizes these messages by their prefix "the server".
+ */
 function parseInfo(text: string): RedisInfo {
   const field = (name: string): string | undefined =>
     new RegExp(`^${name}:(.*?)\\r?$`, "m").exec(text)?.[1];
@@ -105,14 +112,15 @@ function parseInfo(text: string): RedisInfo {
     return value === undefined || !/^\d+$/.test(value) ? undefined : Number(value);
   };
   const version = field("redis_version");
-  if (version === undefined) throw new Error("it does not answer like a Redis");
+  if (version === undefined) throw new Error("the server does not speak the Redis protocol");
   const mode = field("redis_mode");
-  if (mode === "sentinel") throw new Error("it is a Sentinel: name the Redis that it watches");
-  if (!atLeast(version, REDIS_VERSION_MIN)) throw new Error(`it is Redis ${version}`);
+  if (mode === "sentinel")
+    throw new Error("the server is a Sentinel; use the primary that it monitors");
+  if (!atLeast(version, REDIS_VERSION_MIN)) throw new Error(`the server is Redis ${version}`);
   if (mode === "cluster" || field("cluster_enabled") === "1") {
-    throw new Error("it is a cluster, which is not supported yet");
+    throw new Error("the server is in cluster mode, which is not supported yet");
   }
-  if (field("loading") === "1") throw new Error("it is still loading its data");
+  if (field("loading") === "1") throw new Error("the server is still loading its data");
   const clients = number("connected_clients");
   const readOnly = field("role") === "slave" && field("slave_read_only") !== "0";
   return {
@@ -122,17 +130,17 @@ function parseInfo(text: string): RedisInfo {
     memoryBytesMax: number("maxmemory"),
     memoryBytes: number("used_memory"),
     clientsMax: number("maxclients"),
-    // Replicas count, and this connection does not.
+    // Include replicas and exclude the probe's own connection.
     clients: clients === undefined ? undefined : clients - 1 + (number("connected_slaves") ?? 0),
     replicaOf: readOnly ? `${field("master_host")}:${field("master_port")}` : undefined,
     pid: number("process_id"),
   };
 }
 
-/** Whether `version` is `least` or newer, by the numbers of `least`. */
-function atLeast(version: string, least: string): boolean {
+/** Checks that `version` >= `minimum`, comparing only the components present in `minimum`. */
+function atLeast(version: string, minimum: string): boolean {
   const have = version.split(".").map(Number);
-  for (const [index, want] of least.split(".").map(Number).entries()) {
+  for (const [index, want] of minimum.split(".").map(Number).entries()) {
     const part = have[index] ?? 0;
     if (part !== want) return part > want;
   }

@@ -1,5 +1,5 @@
 /**
- * A Redis server from the distribution's packages, for machines without one.
+ * Downloads a Redis server from the distribution's packages on machines that have none.
  *
  * @module
  */
@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { redisBelow, versionOf, type RedisBinary } from "./binary.ts";
 import { unpackProgram } from "./debian_packages.ts";
 
-/** Where {@linkcode unpackRedis} puts the server, for later runs. */
+/** Returns the server cached by an earlier {@linkcode unpackRedis} call, if any. */
 export function cachedRedis(cacheDir: string): RedisBinary | undefined {
   return redisBelow(join(cacheDir, "redis"), "unpacked from the distribution's packages");
 }
@@ -16,16 +16,15 @@ export function cachedRedis(cacheDir: string): RedisBinary | undefined {
 /**
  * Downloads and unpacks a server into `cacheDir`/redis.
  *
- * @throws Error (one line) when this is no Debian, the archives cannot be reached or the server
- * does not run here.
+ * @throws Error if apt is missing, the repositories are unreachable or the server does not run.
  */
 export async function unpackRedis(
   cacheDir: string,
   log: (line: string) => void,
   env: NodeJS.ProcessEnv = process.env,
 ): Promise<RedisBinary> {
-  log("No Redis here: unpacking one from the distribution's packages (nothing is installed)…");
-  // Debian has the first, and newer releases have both.
+  log("No Redis found: unpacking one from the distribution's packages (nothing is installed)…");
+  // Older Debian releases only have redis-server; newer ones have both.
   const packages = [["redis-server"], ["valkey-server"]];
   await unpackProgram({ cacheDir, directoryName: "redis", packages, runs }, env);
   return cachedRedis(cacheDir)!;

@@ -1,6 +1,5 @@
 /**
- * A run that goes on, for those who watch it: what is reported becomes blocks for the player, and figures for
- * Prometheus.
+ * Converts the events of an active run to blocks for the live player and counters for Prometheus.
  *
  * @module
  */
@@ -12,28 +11,33 @@ import { RunTally } from "../observe/run_tally.ts";
 import type { RunFacts } from "../../ui/web/client/run.ts";
 import type { LiveFeed } from "../../ui/web/live_feed.ts";
 
-/** Robots report five times a second: so late reports still come in their order. */
+/**
+ * Reordering buffer. Robots report five times a second, so this delay lets late events be sorted
+ * in.
+ */
 const LATE_MS = 500;
 
 const FLUSH_MS = 100;
 
-/** Somebody reports several times a second. */
+/**
+ * The run is shown as silent after this long without events. Normally several arrive each second.
+ */
 const SILENCE_MS = 5000;
 
 export interface LiveRunOptions extends EventRecordingOptions {
   readonly feed: LiveFeed;
   readonly title: string;
-  /** What is known now. */
+  /** Returns the run's current metadata. */
   readonly facts: (recording: EventRecording) => Omit<RunFacts, "nodes">;
 }
 
-/** What is sent at the beginning, and when robots join. */
+/** Metadata sent to browsers at the start and whenever it changes, such as when a robot joins. */
 export interface LiveFacts {
   readonly title: string;
   readonly facts: RunFacts;
-  /** Whether what was sent before is to be forgotten. */
+  /** Whether the browser should discard everything it received earlier. */
   readonly isFresh: boolean;
-  /** What goes wrong everywhere. */
+  /** Network faults that apply to all links. */
   readonly network: NetworkFaults;
 }
 
@@ -42,12 +46,12 @@ export class LiveRun {
   readonly #options: LiveRunOptions;
   readonly #recording: EventRecording;
   readonly #timer: NodeJS.Timeout;
-  /** What the facts depend on, as it was when they were said. */
-  #said: readonly unknown[] = [];
+  /** Inputs of the most recently sent metadata, for change detection. */
+  #sentInputs: readonly unknown[] = [];
   #ending: string | undefined;
-  #heardMs = monotonicNowMs();
+  #lastEventMs = monotonicNowMs();
   #isSilent = false;
-  /** Since when what happened is still known. */
+  /** Start of the retained history. */
   #knownFromMs: number;
 
   constructor(options: LiveRunOptions) {
@@ -55,63 +59,64 @@ export class LiveRun {
     this.#recording = new EventRecording(options);
     this.tally = new RunTally(options.names);
     this.#knownFromMs = options.startedAtMs;
-    this.#sayFacts(true, monotonicNowMs() - LATE_MS);
+    this.#sendFacts(true, monotonicNowMs() - LATE_MS);
     this.#timer = setInterval(() => this.#flush(monotonicNowMs() - LATE_MS), FLUSH_MS).unref();
   }
 
-  /** How it has ended, if it has. */
+  /** Description of the outcome, or `undefined` while the run is active. */
   get ending(): string | undefined {
     return this.#ending;
   }
 
-  heard(event: HearsayEvent): void {
-    this.#heardMs = monotonicNowMs();
+  onEvent(event: HearsayEvent): void {
+    this.#lastEventMs = monotonicNowMs();
     this.#recording.apply(event);
     this.tally.apply(event);
   }
 
-  /** Nothing more will come. */
-  end(how: string): void {
+  /** Flushes the remaining events and sends the outcome to browsers. */
+  end(outcome: string): void {
     if (this.#ending !== undefined) return;
-    this.#ending = how;
+    this.#ending = outcome;
     clearInterval(this.#timer);
     this.#flush(monotonicNowMs());
-    this.#options.feed.say("over", how);
+    this.#options.feed.publish("over", outcome);
   }
 
   #flush(untilMs: number): void {
     const { feed, startedAtMs } = this.#options;
     if (untilMs < startedAtMs) return;
-    if (feed.isFull || this.#recording.isCutShort) {
-      feed.forget();
+    if (feed.isFull || this.#recording.isTruncated) {
+      feed.clearHistory();
       this.#recording.restart(untilMs);
       this.#knownFromMs = untilMs;
-      this.#sayFacts(true, untilMs);
+      this.#sendFacts(true, untilMs);
     }
     const block = this.#recording.take(untilMs);
-    // Blocks name robots by their places.
-    if (this.#sayings().some((each, i) => each !== this.#said[i])) this.#sayFacts(false, untilMs);
+    // Send changed metadata first, because blocks refer to robots by index.
+    if (this.#factInputs().some((each, i) => each !== this.#sentInputs[i]))
+      this.#sendFacts(false, untilMs);
     const { messages, restarts } = this.tally;
     const figures = { sent: messages.sent, lost: messages.lost, restarts };
-    feed.say("block", { untilS: (untilMs - startedAtMs) / 1000, block, figures });
-    const isSilent = monotonicNowMs() - this.#heardMs > SILENCE_MS;
-    if (isSilent !== this.#isSilent) feed.say("silence", isSilent);
+    feed.publish("block", { untilS: (untilMs - startedAtMs) / 1000, block, figures });
+    const isSilent = monotonicNowMs() - this.#lastEventMs > SILENCE_MS;
+    if (isSilent !== this.#isSilent) feed.publish("silence", isSilent);
     this.#isSilent = isSilent;
   }
 
-  #sayFacts(isFresh: boolean, untilMs: number): void {
+  #sendFacts(isFresh: boolean, untilMs: number): void {
     const { feed, title, facts, startedAtMs } = this.#options;
     const { names: nodes, plans } = this.#recording;
-    this.#said = this.#sayings();
+    this.#sentInputs = this.#factInputs();
     const knownFromS = (this.#knownFromMs - startedAtMs) / 1000;
     const endS = Math.max(0, untilMs - startedAtMs) / 1000;
     const all = { ...facts(this.#recording), nodes, knownFromS, endS };
     const network = networkOf(plans.last);
-    feed.say("facts", { title, facts: all, isFresh, network } satisfies LiveFacts);
+    feed.publish("facts", { title, facts: all, isFresh, network } satisfies LiveFacts);
   }
 
-  #sayings(): readonly unknown[] {
-    const { names, beganMs, plans } = this.#recording;
-    return [names.length, beganMs, plans.last];
+  #factInputs(): readonly unknown[] {
+    const { names, gossipStartMs, plans } = this.#recording;
+    return [names.length, gossipStartMs, plans.last];
   }
 }

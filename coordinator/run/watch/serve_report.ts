@@ -1,5 +1,5 @@
 /**
- * The report of a run that is over, for a browser that cannot open its file.
+ * Serves the report of a finished run over HTTP, for browsers that cannot open the file directly.
  *
  * @module
  */
@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { UserError } from "../../../robots/platform/user_error.ts";
 import { type PageServer, servePages } from "../../ui/web/http_server.ts";
 
-/** @throws UserError when the run has left none, or the port is not to be had. */
+/** Starts the server. @throws UserError if the report is missing or the port is unavailable. */
 export async function serveReport(
   directory: string,
   port: number,
@@ -16,9 +16,7 @@ export async function serveReport(
 ): Promise<PageServer> {
   const path = join(directory, "report.html");
   const page = await readFile(path).catch(() => {
-    throw new UserError(
-      `cannot show the run because it must have left a report: there is no ${path}`,
-    );
+    throw new UserError(`cannot serve the report: ${path} not found`);
   });
   return servePages(
     async ({ url }, response) => {

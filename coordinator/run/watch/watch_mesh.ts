@@ -1,5 +1,5 @@
 /**
- * Follows a mesh: an observer joins it, and its members count on nothing from it.
+ * Watches a mesh by joining it as a passive observer.
  *
  * @module
  */
@@ -14,9 +14,11 @@ export interface WatchedMesh {
 }
 
 /**
+ * Connects an observer to a mesh and publishes its events to `feed`.
+ *
  * @param member `host:port` of any member.
- * @param keys Of the mesh, if it is encrypted.
- * @throws As `Mesh.open`.
+ * @param keys Encryption keys, if the mesh uses them.
+ * @throws The same errors as `Mesh.open`.
  */
 export async function watchMesh(
   feed: LiveFeed,
@@ -25,12 +27,12 @@ export async function watchMesh(
 ): Promise<WatchedMesh> {
   const live = new LiveRun({
     feed,
-    title: `The mesh of ${member}`,
+    title: `Mesh at ${member}`,
     names: [],
     startedAtMs: monotonicNowMs(),
     facts: () => ({ endS: 0, services: [], faults: [] }),
   });
-  // The time of a mesh is its own. The quickest report is the nearest to now.
+  // The mesh has its own clock. Estimate the offset from the event with the lowest latency.
   let aheadMs = Infinity;
   const observer = await MeshObserver.open({
     peers: [member],
@@ -39,7 +41,7 @@ export async function watchMesh(
       const nowMs = monotonicNowMs();
       const atMs = event.atMs ?? nowMs;
       aheadMs = Math.min(aheadMs, nowMs - atMs);
-      live.heard({ ...event, atMs: atMs + aheadMs });
+      live.onEvent({ ...event, atMs: atMs + aheadMs });
     },
   });
   return { live, observer };

@@ -1,19 +1,19 @@
 /**
- * A run on Redis in the browser, whoever has started it.
+ * Serves a live page for a run in Redis, which any process may have started.
  *
  * @module
  */
-import { counted } from "../../../robots/engine/format.ts";
+import { pluralize } from "../../../robots/engine/format.ts";
 import { resolve } from "node:path";
 import { sleep } from "../../../robots/platform/deadline.ts";
 import { UserError } from "../../../robots/platform/user_error.ts";
 import { factsOfRun } from "../../ui/recording/run_facts.ts";
-import { obey } from "../nemesis/orders.ts";
+import { executePageCommand } from "../nemesis/page_commands.ts";
 import { RunTally } from "../observe/run_tally.ts";
 import { close, connect, whenReady } from "../../../robots/redis/connect.ts";
 import { EventReader } from "../../../robots/redis/event_stream.ts";
 import type { RunName } from "../../../robots/redis/keys.ts";
-import { placeNames } from "../../../robots/redis/robot_names.ts";
+import { slotNames } from "../../../robots/redis/robot_names.ts";
 import { hasEnded } from "../../../robots/redis/run_config.ts";
 import { type RunDescription, RunStore } from "../../../robots/redis/run_store.ts";
 import type { PageServer } from "../../ui/web/http_server.ts";
@@ -23,10 +23,13 @@ import { serveRun } from "./live_page.ts";
 
 const READ_MS = 100;
 
-/** Robots report for the last time after the end; one that was just killed does not. */
+/**
+ * How long to wait for final reports after the run ends. A robot that was just killed never sends
+ * one.
+ */
 const LAST_REPORTS_MS_MAX = 10_000;
 
-/** How often the state is asked for: events do not tell of an end from outside. */
+/** Event reads between polls of the run state. Stopping a run externally emits no event. */
 const STATE_EVERY = 10;
 
 export interface WatchRunOptions {
@@ -34,44 +37,44 @@ export interface WatchRunOptions {
   readonly redisUrl: string;
   readonly port: number;
   readonly host: string;
-  /** Whether people can kill robots and change faults on the page. */
+  /** Whether viewers may kill robots and change faults from the page. */
   readonly control: boolean;
-  /** Where this machine has the run's report, once it has ended. */
+  /** Local directory that will contain the run's report. */
   readonly directory?: string | undefined;
 }
 
 export interface WatchedRun extends PageServer {
-  /** How many browsers show it. */
+  /** Returns the number of connected browsers. */
   readonly viewers: () => number;
 }
 
 /**
- * Shows the run until it is closed. Browsers are told how it has ended.
+ * Serves the live page until it is closed, and notifies browsers of the outcome.
  *
- * @throws UserError when there is no such run, or the port is not to be had.
+ * @throws UserError if the run does not exist or the port is unavailable.
  */
 export async function watchRun({
   run,
   redisUrl,
   control,
   directory,
-  ...at
+  ...address
 }: WatchRunOptions): Promise<WatchedRun> {
   const commands = connect(redisUrl, { role: "commands", name: "hearsay-page" });
   const blocking = connect(redisUrl, { role: "blocking", name: "hearsay-page" });
-  const hangUp = (): Promise<unknown> => Promise.all([close(commands), close(blocking)]);
+  const disconnect = (): Promise<unknown> => Promise.all([close(commands), close(blocking)]);
   try {
     await Promise.all([whenReady(commands), whenReady(blocking)]);
     const store = new RunStore(commands, run);
     const description = await store.describe();
-    if (description === undefined) throw new UserError(`there is no run ${run}`);
+    if (description === undefined) throw new UserError(`run ${run} not found`);
     const feed = new LiveFeed();
-    const before = new RunTally([]);
+    const emptyTally = new RunTally([]);
     let live: LiveRun | undefined;
     const server = await serveRun({
       live: {
         get tally() {
-          return live?.tally ?? before;
+          return live?.tally ?? emptyTally;
         },
         get ending() {
           return live?.ending;
@@ -79,30 +82,31 @@ export async function watchRun({
       },
       feed,
       shows: { roundS: 1, gossip: true },
-      ...(control && { obey: (order) => obey(store, order) }),
-      ...at,
+      ...(control && { execute: (command) => executePageCommand(store, command) }),
+      ...address,
     });
     const reader = new EventReader(blocking, store.keys);
     blocking.on("ready", () => void reader.resynchronize().catch(() => {}));
-    const leaving = new AbortController();
+    const closing = new AbortController();
     const watch = async (): Promise<void> => {
-      const begun = await whenBegun(store, leaving.signal);
-      if (begun === undefined) return;
-      const { config, startedAtMs } = begun;
+      const started = await waitForStart(store, closing.signal);
+      if (started === undefined) return;
+      const { config, startedAtMs } = started;
       live = new LiveRun({
         feed,
-        title: `${run}: ${counted(config.robots, "robot")}, seed ${config.seed}`,
-        names: placeNames(config.robots),
+        title: `${run}: ${pluralize(config.robots, "robot")}, seed ${config.seed}`,
+        names: slotNames(config.robots),
         startedAtMs,
-        facts: ({ plans, beganMs }) => factsOfRun(config, plans, config.timeoutMs, beganMs),
+        facts: ({ plans, gossipStartMs }) =>
+          factsOfRun(config, plans, config.timeoutMs, gossipStartMs),
       });
-      if (!(await follow(live, store, reader, leaving.signal))) return;
+      if (!(await follow(live, store, reader, closing.signal))) return;
       const { winner } = live.tally;
-      const end = winner === undefined ? "It has ended, and no robot has won" : `${winner} has won`;
+      const end = winner === undefined ? "The run ended without a winner" : `${winner} won`;
       live.end(
         directory === undefined
           ? end
-          : `${end}; all of it is in ${resolve(directory, "report.html")}`,
+          : `${end}; the full report is in ${resolve(directory, "report.html")}`,
       );
     };
     const followed = watch();
@@ -110,25 +114,25 @@ export async function watchRun({
       url: server.url,
       viewers: () => feed.listeners,
       close: async () => {
-        leaving.abort();
+        closing.abort();
         await followed;
         await feed.end();
         await server.close();
-        await hangUp();
+        await disconnect();
       },
     };
   } catch (error) {
-    await hangUp();
+    await disconnect();
     throw error;
   }
 }
 
-/** The run once it is dealt; `undefined` if `leaving` is aborted before. */
-async function whenBegun(
+/** Waits until the shares are distributed. Returns `undefined` if `signal` is aborted first. */
+async function waitForStart(
   store: RunStore,
-  leaving: AbortSignal,
+  signal: AbortSignal,
 ): Promise<RunDescription | undefined> {
-  while (!leaving.aborted) {
+  while (!signal.aborted) {
     const description = await store.describe().catch(() => undefined);
     if (description !== undefined && description.state !== "dealing") return description;
     await sleep(READ_MS);
@@ -136,29 +140,29 @@ async function whenBegun(
   return undefined;
 }
 
-/** Reads what robots report until the run has ended (true) or `leaving` is aborted. */
+/** Forwards events until the run ends (returns true) or `signal` is aborted (returns false). */
 async function follow(
   live: LiveRun,
   store: RunStore,
   reader: EventReader,
-  leaving: AbortSignal,
+  signal: AbortSignal,
 ): Promise<boolean> {
   const read = async (): Promise<number> => {
-    // While Redis is away the page says so by showing nothing new.
+    // During a Redis outage the page simply receives no updates.
     const events = await reader.read(READ_MS).catch(() => sleep(READ_MS).then(() => []));
-    for (const event of events) live.heard(event);
+    for (const event of events) live.onEvent(event);
     return events.length;
   };
   for (let turn = 0; ; turn++) {
     await read();
-    if (turn % STATE_EVERY > 0 && !leaving.aborted) continue;
+    if (turn % STATE_EVERY > 0 && !signal.aborted) continue;
     const description = await store.describe().catch(() => undefined);
     if (hasEnded(description?.state)) break;
-    if (leaving.aborted) return false;
+    if (signal.aborted) return false;
   }
   const endMs = performance.now() + LAST_REPORTS_MS_MAX;
-  const areSpeaking = (): boolean =>
-    !leaving.aborted && [...live.tally.robots.values()].some(({ stopped }) => !stopped);
-  while ((await read()) > 0 || (areSpeaking() && performance.now() < endMs));
+  const hasRunningRobots = (): boolean =>
+    !signal.aborted && [...live.tally.robots.values()].some(({ stopped }) => !stopped);
+  while ((await read()) > 0 || (hasRunningRobots() && performance.now() < endMs));
   return true;
 }

@@ -1,6 +1,4 @@
-/**
- * Goal: a report does not contradict itself: it says so when its pictures lack messages that it counts.
- */
+/** Tests that the report says when its diagrams show only a sample of the messages. */
 import { expect, it } from "vitest";
 
 import { resultOf } from "../../../coordinator/run/observe/run_result.ts";
@@ -13,7 +11,7 @@ import { RUN_CONFIG } from "../../support/run_config.ts";
 it.each([
   [5, false],
   [50, true],
-])("of a robot that sent %i messages at once lacks some: %s", (count, isLacking) => {
+])("adds a sampling note only if messages were omitted (%i sent: %s)", async (count, hasNote) => {
   const names = ["r1", "r2"];
   const sender = new EventBuffer(robotId("r1"), 1, "host");
   for (let i = 0; i < count; i++) {
@@ -30,7 +28,7 @@ it.each([
   });
   for (const event of sender.drain()) {
     tally.apply(event);
-    report.heard(event);
+    report.onEvent(event);
   }
   const times = { startedAtMs: 1000, endedAtMs: 3000 };
   const result = resultOf({
@@ -41,6 +39,6 @@ it.each([
     tally,
     ...times,
   });
-  const text = `The pictures lack some of these ${count} messages`;
-  expect(report.page(result, []).includes(text)).toBe(isLacking);
+  const text = `The diagrams omit some of the ${count} messages`;
+  expect((await report.page(result, [])).includes(text)).toBe(hasNote);
 });

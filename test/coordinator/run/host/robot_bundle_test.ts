@@ -1,7 +1,4 @@
-/**
- * Goal: robots start from a bundle of exactly these sources, or from source, and nothing that
- * happens to the bundle keeps them from starting.
- */
+/** Tests building and invalidating the cached robot bundle. */
 import { chmod, mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -26,7 +23,7 @@ beforeEach(async () => {
     "robots/main.ts",
     `import { word } from "./word.ts";
      import { wire } from "../proto/gen/wire.js";
-     export const said: string = word + " " + wire;`,
+     export const text: string = word + " " + wire;`,
   );
 });
 afterEach(() => rm(root, { recursive: true, force: true }));
@@ -35,40 +32,40 @@ function source(path: string, code: string): Promise<void> {
   return writeFile(join(root, path), code);
 }
 
-async function said(bundle: RobotBundle): Promise<unknown> {
-  const module = (await import(bundle.path)) as { said: unknown };
-  return module.said;
+async function readExport(bundle: RobotBundle): Promise<unknown> {
+  const module = (await import(bundle.path)) as { text: unknown };
+  return module.text;
 }
 
-describe("a bundle", () => {
-  test("holds the program in one file and leaves nothing else", async () => {
+describe("RobotBundle", () => {
+  test("bundles the program into one file and leaves no temporary files", async () => {
     const bundle = new RobotBundle(root);
     expect(bundle.exists).toBe(false);
     await bundle.build();
     expect(bundle.exists).toBe(true);
-    expect(await said(bundle)).toBe("first wire");
+    expect(await readExport(bundle)).toBe("first wire");
     expect(await readdir(join(root, ".cache/robot"))).toHaveLength(1);
   });
 
-  test("is another one once a source has changed, and the old one goes", async () => {
+  test("builds a new bundle and deletes the old one when a source changes", async () => {
     const old = new RobotBundle(root);
     await old.build();
     await source("robots/word.ts", `export const word: string = "second";`);
     const bundle = new RobotBundle(root);
     expect(bundle.exists).toBe(false);
     await bundle.build();
-    expect(await said(bundle)).toBe("second wire");
+    expect(await readExport(bundle)).toBe("second wire");
     expect(old.exists).toBe(false);
   });
 
-  test("is another one once packages were installed", async () => {
+  test("uses a new path after packages are installed", async () => {
     const old = new RobotBundle(root);
     await mkdir(join(root, "node_modules"));
     await source("node_modules/.package-lock.json", "{}");
     expect(new RobotBundle(root).path).not.toBe(old.path);
   });
 
-  test("is not built again when it is there", async () => {
+  test("does not rebuild an existing bundle", async () => {
     const bundle = new RobotBundle(root);
     await bundle.build();
     await writeFile(bundle.path, "// kept");
@@ -77,46 +74,46 @@ describe("a bundle", () => {
     expect(await readFile(bundle.path, "utf8")).toBe("// kept");
   });
 
-  test("is whole when several build it at once", async () => {
+  test("produces one complete bundle from concurrent builds", async () => {
     const bundles = Array.from({ length: 8 }, () => new RobotBundle(root));
     await Promise.all(bundles.map((bundle) => bundle.build()));
-    expect(await said(bundles[0]!)).toBe("first wire");
+    expect(await readExport(bundles[0]!)).toBe("first wire");
     expect(await readdir(join(root, ".cache/robot"))).toHaveLength(1);
   });
 });
 
-describe("there is no bundle, and the next attempt may have one,", () => {
-  test("when a source does not compile", async () => {
+describe("RobotBundle build failures", () => {
+  test("rejects on a syntax error and succeeds once it is fixed", async () => {
     await source("robots/word.ts", "export const word: string = ;");
     await expect(new RobotBundle(root).build()).rejects.toThrow(/word\.ts/);
     expect(new RobotBundle(root).exists).toBe(false);
     await source("robots/word.ts", `export const word: string = "third";`);
     const bundle = new RobotBundle(root);
     await bundle.build();
-    expect(await said(bundle)).toBe("third wire");
+    expect(await readExport(bundle)).toBe("third wire");
   });
 
-  test("when our code asks where it is, as a bundle is elsewhere", async () => {
+  test("rejects project code that uses import.meta", async () => {
     await source("robots/word.ts", `export const word: string = import.meta.dirname;`);
     await expect(new RobotBundle(root).build()).rejects.toThrow("import.meta");
   });
 
-  test("when the folder refuses", async () => {
+  test("rejects when the cache path is a file", async () => {
     await mkdir(join(root, ".cache"));
-    await writeFile(join(root, ".cache/robot"), "not a folder");
+    await writeFile(join(root, ".cache/robot"), "not a directory");
     await expect(new RobotBundle(root).build()).rejects.toThrow("EEXIST");
   });
 
-  test.skipIf(process.getuid?.() === 0)("when nothing may be written", async () => {
+  test.skipIf(process.getuid?.() === 0)("rejects when the repository is read-only", async () => {
     await chmod(root, 0o555);
     await expect(new RobotBundle(root).build()).rejects.toThrow("EACCES");
     await chmod(root, 0o755);
   });
 });
 
-describe("this project", () => {
-  test("has robots that can be bundled, and starts them from the bundle once it is there", async () => {
-    // The copy has its own `.cache`, whatever other tests do to that of the project.
+describe("robotProgram", () => {
+  test("bundles the real robot sources and uses the bundle once it exists", async () => {
+    // Use a separate root, so that other tests cannot interfere through the project's `.cache`.
     for (const directory of ["robots", "proto/gen"]) {
       await rm(join(root, directory), { recursive: true });
       await symlink(join(ROOT, directory), join(root, directory));

@@ -1,10 +1,10 @@
 /**
- * The nemesis: kills one living robot at a time, by the seed, until it is stopped.
+ * Tests the seeded random kills of `--kill-every-ms`.
  *
  * @module
  */
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { startNemesis } from "../../../../coordinator/run/nemesis/random_kills.ts";
+import { startRandomKills } from "../../../../coordinator/run/nemesis/random_kills.ts";
 import { type RobotId, robotId } from "../../../../robots/engine/ids.ts";
 import { seededRandom } from "../../../../robots/engine/random.ts";
 
@@ -13,26 +13,26 @@ afterEach(() => void vi.useRealTimers());
 
 const ROBOTS = ["a", "b", "c"].map(robotId);
 
-/** Whom it kills in `strikes` periods. */
-async function killed(seed: string, strikes: number): Promise<RobotId[]> {
+/** Returns the robots killed during the given number of intervals. */
+async function killed(seed: string, intervals: number): Promise<RobotId[]> {
   const victims: RobotId[] = [];
-  const stop = startNemesis({
+  const stop = startRandomKills({
     everyMs: 200,
     random: seededRandom(seed),
     victims: () => ROBOTS,
     kill: (robot) => void victims.push(robot),
   });
-  await vi.advanceTimersByTimeAsync(200 * strikes);
+  await vi.advanceTimersByTimeAsync(200 * intervals);
   stop();
   return victims;
 }
 
-test("kills one robot each period, none before the first is over", async () => {
+test("kills one robot at the end of each interval", async () => {
   expect(await killed("x", 0)).toEqual([]);
   expect(await killed("x", 7)).toHaveLength(7);
 });
 
-test("kills all robots alike, the same for the same seed", async () => {
+test("chooses victims uniformly and deterministically for a seed", async () => {
   const victims = await killed("x", 300);
   expect(await killed("x", 300)).toEqual(victims);
   expect(await killed("y", 300)).not.toEqual(victims);
@@ -42,20 +42,20 @@ test("kills all robots alike, the same for the same seed", async () => {
   }
 });
 
-test("kills nobody when nobody lives, and goes on when asking fails", async () => {
-  const answers: (() => readonly RobotId[] | Promise<readonly RobotId[]>)[] = [
+test("skips an interval when there are no robots or listing them fails", async () => {
+  const responses: (() => readonly RobotId[] | Promise<readonly RobotId[]>)[] = [
     () => [],
-    () => Promise.reject(new Error("Redis is away")),
+    () => Promise.reject(new Error("Redis is unavailable")),
     () => {
-      throw new Error("Redis is away");
+      throw new Error("Redis is unavailable");
     },
     () => Promise.resolve([robotId("a")]),
   ];
   const kill = vi.fn<(robot: RobotId) => void>();
-  const stop = startNemesis({
+  const stop = startRandomKills({
     everyMs: 10,
     random: Math.random,
-    victims: () => answers.shift()!(),
+    victims: () => responses.shift()!(),
     kill,
   });
   await vi.advanceTimersByTimeAsync(40);
@@ -63,9 +63,9 @@ test("kills nobody when nobody lives, and goes on when asking fails", async () =
   expect(kill.mock.calls).toEqual([["a"]]);
 });
 
-test("strikes no more once it is stopped", async () => {
+test("kills no robots after being stopped", async () => {
   const kill = vi.fn<(robot: RobotId) => void>();
-  const stop = startNemesis({ everyMs: 10, random: Math.random, victims: () => ROBOTS, kill });
+  const stop = startRandomKills({ everyMs: 10, random: Math.random, victims: () => ROBOTS, kill });
   await vi.advanceTimersByTimeAsync(10);
   stop();
   stop();
@@ -74,18 +74,18 @@ test("strikes no more once it is stopped", async () => {
   expect(vi.getTimerCount()).toBe(0);
 });
 
-test("a strike that is under way when it is stopped kills nobody", async () => {
+test("cancels an in-progress kill when stopped", async () => {
   const kill = vi.fn<(robot: RobotId) => void>();
-  const living = Promise.withResolvers<readonly RobotId[]>();
-  const stop = startNemesis({
+  const candidates = Promise.withResolvers<readonly RobotId[]>();
+  const stop = startRandomKills({
     everyMs: 10,
     random: Math.random,
-    victims: () => living.promise,
+    victims: () => candidates.promise,
     kill,
   });
   await vi.advanceTimersByTimeAsync(10);
   stop();
-  living.resolve(ROBOTS);
+  candidates.resolve(ROBOTS);
   await vi.advanceTimersByTimeAsync(10);
   expect(kill).not.toHaveBeenCalled();
 });

@@ -1,6 +1,4 @@
-/**
- * Goal: a picture of a run says what is known, fits the terminal and keeps its columns.
- */
+/** Tests the content and layout of live view frames. */
 import { describe, expect, test } from "vitest";
 import { frame, type FrameOptions } from "../../../../coordinator/run/observe/frame.ts";
 import { ASCII, UNICODE } from "../../../../coordinator/ui/terminal/glyphs.ts";
@@ -31,19 +29,19 @@ const BUSY = viewOf({
   events: [
     { kind: "sent", robot: "r1", count: 1234 },
     { kind: "received", robot: "r2", count: 1000 },
-    { kind: "lost", robot: "r1", count: 234, reason: "lose 30 % of messages" },
+    { kind: "lost", robot: "r1", count: 234, reason: "drop 30 % of messages" },
     { kind: "restarted", robot: "r2", generation: 1, count: 2 },
     { kind: "winner", robot: "r1" },
   ],
-  rules: ["lose 30 % of messages", "delay all messages by 5 ms"],
+  rules: ["drop 30 % of messages", "delay all messages by 5 ms"],
   backlogs: { r1: 0, r2: 17 },
 });
 
 describe("frame", () => {
-  test("shows everything about a small run", () => {
+  test("renders all sections for a small run", () => {
     expect(draw(BUSY)).toEqual([
       " hearsay  demo · seed 5eed                                      running  2.3 s",
-      " 3 robots · push-pull with 1 peer every 100 ms · 20 words dealt 2 times · quie…",
+      " 3 robots · push-pull with 1 peer every 100 ms · 20 words assigned 2 times · q…",
       "",
       " robot knows                                   words  inbox  restarts",
       " r1    █████████████████████████████████ 100%  20/20      0         0  ♛ winner",
@@ -52,19 +50,19 @@ describe("frame", () => {
       "",
       " knowledge  ▁▂▄  1 of 3 robots know every word",
       " messages   1,234 sent · 1,000 delivered · 234 lost",
-      " faults     ×234  lose 30 % of messages",
+      " faults     ×234  drop 30 % of messages",
       "            ×0    delay all messages by 5 ms",
       " health     2 restarts · 0 violations · 0 quarantined",
     ]);
   });
 
-  test("needs no more than ASCII where there is no UTF-8", () => {
+  test("renders only ASCII with the ASCII glyph set", () => {
     const text = draw(BUSY, { glyphs: ASCII }).join("\n");
     expect(text).toMatch(/^[\x20-\x7e\n]*$/);
     expect(text).toContain(" r2    ################-----------------  50%");
   });
 
-  test("names the hosts once there are two", () => {
+  test("shows the host column only when there are several hosts", () => {
     const one = draw(viewOf({ known: [1, 2], hosts: ["left", "left"] })).join("\n");
     expect(one).not.toContain("host");
     const two = draw(viewOf({ known: [1, 20], hosts: ["left", "日本\u001b[2J"] }));
@@ -73,13 +71,13 @@ describe("frame", () => {
     expect(two[5]).toMatch(/ {2}日本 {2}✓$/);
   });
 
-  test("says when Redis is away, when all robots know everything and since when", () => {
+  test("shows a Redis outage and the convergence time", () => {
     const lines = draw(viewOf({ known: [20, 20], state: undefined }));
-    expect(lines[0]).toMatch(/Redis is away {2}2\.3 s$/);
+    expect(lines[0]).toMatch(/Redis unavailable {2}2\.3 s$/);
     expect(lines.join("\n")).toContain("2 of 2 robots know every word, all after 0.0 s");
   });
 
-  test("shows the reason of a violation, without what a terminal would obey", () => {
+  test("shows a violation's reason with control sequences removed", () => {
     const reason = "word 3 is \u001b[31mother\u0007";
     const events = [{ kind: "invariant-violated", robot: "r1", reason }] as const;
     const text = draw(viewOf({ known: [1], events })).join("\n");
@@ -87,7 +85,7 @@ describe("frame", () => {
     expect(text).toContain("word 3 is other");
   });
 
-  test("sums up rules for which there is no room", () => {
+  test("summarizes the fault rules that do not fit", () => {
     const rules = Array.from({ length: 6 }, (_, i) => `rule ${i}`);
     const text = draw(viewOf({ known: [1], rules })).join("\n");
     expect(text).toContain("rule 2");
@@ -96,12 +94,12 @@ describe("frame", () => {
   });
 });
 
-describe("frame of many robots", () => {
+describe("frame with many robots", () => {
   const known = Array.from({ length: 100 }, (_, i) => (i < 70 ? 20 : i % 20));
   const events = [{ kind: "winner", robot: "r5" }] as const;
   const view = viewOf({ known, events });
 
-  test("shows the winner and those that know least, in order, and sums up the rest", () => {
+  test("shows the winner and the slowest robots in order, and summarizes the rest", () => {
     const lines = draw(view);
     expect(lines).toHaveLength(23);
     const table = lines.filter((line) => /^ r\d/.test(line));
@@ -113,13 +111,13 @@ describe("frame of many robots", () => {
     expect(lines.join("\n")).toContain(` … ${rest} more, 69 complete`);
   });
 
-  test("has all of them where there is room", () => {
+  test("shows all robots when the terminal is tall enough", () => {
     const lines = draw(view, { lines: 120 });
     expect(lines.filter((line) => /^ r\d/.test(line))).toHaveLength(100);
   });
 });
 
-test("leaves out details before it leaves out robots and how far they are", () => {
+test("hides details before robot progress on a short terminal", () => {
   expect(draw(BUSY, { lines: 5 })).toEqual([
     expect.stringContaining("demo"),
     expect.stringContaining("knows"),

@@ -1,6 +1,4 @@
-/**
- * Goal: the result says at a glance whether all is well, and why not.
- */
+/** Tests the summary printed at the end of a run. */
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { ASCII, UNICODE } from "../../../../coordinator/ui/terminal/glyphs.ts";
@@ -38,41 +36,49 @@ const RESULT: RunResult = {
 };
 
 function draw(outcome: Partial<RunOutcome>, glyphs = UNICODE): string[] {
-  const whole = { result: RESULT, problems: [], neverFired: [], directory: DIRECTORY, ...outcome };
-  return outcomeLines(whole, 2999.6, glyphs).map((line) => line.map(({ text }) => text).join(""));
+  const complete = {
+    result: RESULT,
+    problems: [],
+    neverFired: [],
+    directory: DIRECTORY,
+    ...outcome,
+  };
+  return outcomeLines(complete, 2999.6, glyphs).map((line) =>
+    line.map(({ text }) => text).join(""),
+  );
 }
 
-test("tells a good end", () => {
+test("formats a successful run", () => {
   expect(draw({})).toEqual([
     "",
-    " ✓ r7 has the secret, byte for byte",
+    " ✓ r7 reconstructed the secret",
     "   winner     r7",
     "   file       runs/demo/secret.txt (1,448 bytes)",
     `   sha256     ${"ab".repeat(32)}`,
-    "   time       2,345 ms (3,000 ms in all)",
+    "   time       2,345 ms (3,000 ms total)",
     "   converged  after 1,234 ms",
     "   messages   1,234 sent · 1,000 delivered",
     "   faults     234 lost · 1 duplicated · 2 delayed · 0 corrupted · 0 rejected",
     "   robots     10, 1 restart · 0 violations · 0 quarantined",
-    "   folder     runs/demo",
+    "   directory  runs/demo",
   ]);
 });
 
-test("tells a bad end", () => {
+test("formats a failed run", () => {
   const nothing = { winner: null, file: null, bytes: null, sha256: null, convergedMs: null };
   const lines = draw({ result: { ...RESULT, ...nothing }, problems: ["no winner"] });
   expect(lines).toContain(" ✗ the run failed");
   expect(lines).toContain("   winner     none");
   expect(lines).toContain("   file       none");
   expect(lines).toContain("   sha256     none");
-  expect(lines).toContain("   converged  never: at no time did every robot know every word");
+  expect(lines).toContain("   converged  never (at least one robot was always missing words)");
 });
 
-test("needs no more than ASCII where there is no UTF-8", () => {
+test("renders only ASCII with the ASCII glyph set", () => {
   expect(draw({}, ASCII).join("\n")).toMatch(/^[\x20-\x7e\n]*$/);
 });
 
-test("names a file elsewhere by its whole path", () => {
+test("prints an absolute path for a file outside the working directory", () => {
   const lines = draw({ result: { ...RESULT, file: "/elsewhere/copy" } });
   expect(lines).toContain("   file       /elsewhere/copy (1,448 bytes)");
 });

@@ -1,6 +1,4 @@
-/**
- * Goal: a run as lines, each of them telling one thing, and not too many.
- */
+/** Tests the line-based view used for pipes and `--no-live`. */
 import { Writable } from "node:stream";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { PlainView } from "../../../../coordinator/run/observe/plain_view.ts";
@@ -26,7 +24,7 @@ function setUp() {
   return { view: new PlainView(out), lines };
 }
 
-test("tells progress once a second", () => {
+test("prints progress once per second", () => {
   const { view, lines } = setUp();
   const run = viewOf({ known: [20, 1] });
   for (let i = 0; i < 25; i += 1) {
@@ -45,15 +43,15 @@ test.each<[HearsayEvent, string]>([
   [{ kind: "winner", robot: "r1" }, "r1 is the winner"],
   [{ kind: "hindered", robot: "r1", reason: "cannot write /a: full" }, "r1 cannot write /a: full"],
   [{ kind: "written", robot: "r1", file: { path: "/a/b" } }, "r1 wrote /a/b"],
-  [{ kind: "restarted", robot: "r1", generation: 2 }, "r1 was restarted (life 2)"],
+  [{ kind: "restarted", robot: "r1", generation: 2 }, "r1 was restarted (generation 2)"],
   [{ kind: "invariant-violated", robot: "r1", reason: "other\u001b[2J word" }, "r1: other word"],
-])("tells %j", (event, line) => {
+])("prints a line for the event %j", (event, line) => {
   const { view, lines } = setUp();
   view.update(viewOf({ known: [1] }), [event]);
   expect(lines()).toContain(`   0.0 s  ${line}`);
 });
 
-test("says nothing of what happens all the time", () => {
+test("prints no line for routine events such as sent messages", () => {
   const { view, lines } = setUp();
   view.update(viewOf({ known: [1] }), [{ kind: "sent", robot: "r1", count: 5 }]);
   expect(lines()).toHaveLength(1);

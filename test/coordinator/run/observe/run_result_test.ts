@@ -1,12 +1,12 @@
 /**
- * How a run ended, and whether that is good.
+ * Tests how a run's result and problems are computed.
  *
  * @module
  */
 import { expect, test } from "vitest";
 import { RunTally } from "../../../../coordinator/run/observe/run_tally.ts";
 import {
-  latenessOf,
+  explainTimeout,
   problemsOf,
   resultOf,
   type RunEnding,
@@ -38,12 +38,12 @@ function ending(events: readonly HearsayEvent[], rest: Partial<RunEnding> = {}):
   return { run: "x", seed: "7", robots: 2, secret, tally, ...times, ...rest };
 }
 
-test("a run with one claim and the right file has no problem", () => {
+test("reports no problems for one claim and the correct file", () => {
   expect(problemsOf(ending([claim, written]))).toEqual([]);
   expect(problemsOf(ending([claim, written], { fileSha256: SHA }))).toEqual([]);
 });
 
-test("says who won, with what, and when", () => {
+test("reports the winner, its file and the timings", () => {
   const robots = ["r1", "r2"].map((robot, i): HearsayEvent => {
     return {
       kind: "converged",
@@ -69,16 +69,16 @@ test("says who won, with what, and when", () => {
   });
 });
 
-test("a winner channel that forgot a claim may have had one winner more", () => {
+test("allows one extra claimant for each claim deleted by fault injection", () => {
   const other: HearsayEvent = { ...claim, robot: "r1" };
   const events = [other, claim, written];
   expect(problemsOf(ending(events))).toEqual(["2 robots claimed to be the winner"]);
-  expect(problemsOf(ending(events, { forgotClaims: 1 }))).toEqual([]);
-  // The one that wrote the file.
+  expect(problemsOf(ending(events, { deletedClaims: 1 }))).toEqual([]);
+  // The winner is the robot that wrote the file.
   expect(resultOf(ending(events)).winner).toBe("r2");
 });
 
-test("a run that nobody won has null in the winner's fields", () => {
+test("sets the winner fields to null when no robot won", () => {
   expect(resultOf(ending([]))).toMatchObject({
     winner: null,
     file: null,
@@ -89,7 +89,7 @@ test("a run that nobody won has null in the winner's fields", () => {
   });
 });
 
-test("has exactly the fields that the documentation names", () => {
+test("returns exactly the documented fields", () => {
   const names =
     "run seed robots winner file bytes sha256 elapsedMs convergedMs messages payloadMessages ticks restarts violations quarantined claims";
   expect(Object.keys(resultOf(ending([]))).sort()).toEqual(names.split(" ").sort());
@@ -98,62 +98,64 @@ test("has exactly the fields that the documentation names", () => {
   );
 });
 
-test("believes the file on this machine more than what the winner says of it", () => {
+test("prefers the local file's digest to the digest that the winner reported", () => {
   const wrong = ending([claim, written], { fileSha256: OTHER_SHA });
   expect(resultOf(wrong).sha256).toBe(OTHER_SHA);
-  expect(problemsOf(wrong)).toEqual([
-    `${FILE.path} is wrong: sha256 ${OTHER_SHA} instead of ${SHA}`,
-  ]);
+  expect(problemsOf(wrong)).toEqual([`${FILE.path} has sha256 ${OTHER_SHA}, expected ${SHA}`]);
 });
 
 test.each<[string, RunEnding, RegExp]>([
-  ["no file", ending([]), /^no robot wrote the file$/],
+  ["a missing file", ending([]), /^no robot wrote the file$/],
   [
     "two claims",
     ending([claim, { ...claim, robot: "r1" }, written]),
     /^2 robots claimed to be the winner$/,
   ],
   [
-    "a wrong file",
+    "a wrong digest",
     ending([claim, { ...written, file: { ...FILE, sha256: OTHER_SHA } }]),
-    /is wrong: sha256 b+ instead of a+$/,
+    /has sha256 b+, expected a+$/,
   ],
   [
-    "a broken invariant",
+    "an invariant violation",
     ending([
       claim,
       written,
       { kind: "invariant-violated", robot: "r1", count: 1, reason: "a word must never change" },
     ]),
-    /^1 broken invariant\(s\), the last: a word must never change$/,
+    /^1 invariant violation\(s\), most recently: a word must never change$/,
   ],
-])("%s is a problem", (_name, run, problem) => {
+])("reports %s as a problem", (_name, run, problem) => {
   expect(problemsOf(run)).toEqual([expect.stringMatching(problem)]);
 });
 
 test.each<[string, readonly HearsayEvent[], RegExp]>([
-  ["nobody knew enough", [], /^no winner within 4000 ms: 0 of 2 robots knew every word$/],
+  ["no robot converged", [], /^no winner within 4000 ms: 0 of 2 robots knew every word$/],
   ["the winner could not write", [claim, unwritable], /: r2 won but cannot write \/x: ENOENT$/],
   [
     "the winner could not claim at first",
     [{ ...unwritable, reason: "cannot claim: no Redis" }, claim],
     /: r2 won but did not finish$/,
   ],
-  ["nobody could claim", [unclaimable], /: r1 cannot claim: got "junk"$/],
-  ["another could not claim", [unclaimable, claim, unwritable], /: r2 won but cannot write/],
-])("whose time was up as %s says so", (_name, events, reason) => {
+  ["no robot could claim", [unclaimable], /: r1 cannot claim: got "junk"$/],
+  [
+    "the winner and another robot were both blocked",
+    [unclaimable, claim, unwritable],
+    /: r2 won but cannot write/,
+  ],
+])("explains a timeout in which %s", (_name, events, reason) => {
   const { tally } = ending(events);
-  const late = latenessOf(tally, ["r1", "r2"], { timeoutMs: 4000, robots: 2 });
+  const late = explainTimeout(tally, ["r1", "r2"], { timeoutMs: 4000, robots: 2 });
   expect(late).toMatch(reason);
   expect(late).toContain("4000 ms");
 });
 
-test("an interruption comes first, and excuses only that there is no file", () => {
+test("lists an interruption first and suppresses only the missing-file problem", () => {
   const interruption = "no winner within 60000 ms: 1 of 2 robots knew every word";
   expect(problemsOf(ending([], { interruption }))).toEqual([interruption]);
   const violated: HearsayEvent = { kind: "invariant-violated", robot: "r1", count: 1, reason: "x" };
   expect(problemsOf(ending([violated], { interruption }))).toEqual([
     interruption,
-    "1 broken invariant(s), the last: x",
+    "1 invariant violation(s), most recently: x",
   ]);
 });

@@ -1,6 +1,4 @@
-/**
- * Goal: the tally of a run depends on what was reported and on nothing else.
- */
+/** Tests how RunTally aggregates events. */
 import { describe, expect, test } from "vitest";
 import { RunTally } from "../../../../coordinator/run/observe/run_tally.ts";
 import type { HearsayEvent } from "../../../../robots/runtime/events.ts";
@@ -13,7 +11,7 @@ function tallyOf(...events: HearsayEvent[]): RunTally {
 }
 
 describe("RunTally", () => {
-  test("counts messages by what became of them", () => {
+  test("counts messages by outcome", () => {
     const kinds = [
       "sent",
       "received",
@@ -52,7 +50,7 @@ describe("RunTally", () => {
     ]);
   });
 
-  test("a robot's new life begins with nothing, and its old one says no more", () => {
+  test("resets a robot's progress on restart and ignores its previous generation", () => {
     const tally = tallyOf(
       merged("r1", 20, 20),
       { kind: "restarted", robot: "r1", generation: 2, host: "other" },
@@ -67,7 +65,7 @@ describe("RunTally", () => {
     expect(tally.complete).toBe(0);
   });
 
-  test("notes when every place knew every word for the first time", () => {
+  test("records the first time at which all slots knew every word", () => {
     const tally = tallyOf(merged("r1", 20, 20, { atMs: 5 }));
     expect(tally.convergedAtMs).toBeUndefined();
     tally.apply(merged("r2", 20, 20, { atMs: 7 }));
@@ -75,23 +73,23 @@ describe("RunTally", () => {
     expect(tally.convergedAtMs).toBe(7);
   });
 
-  test("knows what keeps a robot from winning, until it goes on or dies", () => {
+  test("tracks why a robot is blocked until it progresses or restarts", () => {
     const hindered = { kind: "hindered", robot: "r1", reason: "cannot claim" } as const;
-    const hindrance = (...events: HearsayEvent[]): string | undefined =>
-      tallyOf({ ...hindered, generation: 1 }, ...events).robots.get("r1")?.hindrance;
+    const blockedReason = (...events: HearsayEvent[]): string | undefined =>
+      tallyOf({ ...hindered, generation: 1 }, ...events).robots.get("r1")?.blockedReason;
     const first = merged("r1", 20, 20, { generation: 1 });
-    expect(tallyOf(first, { ...hindered, generation: 1 }).robots.get("r1")?.hindrance).toBe(
+    expect(tallyOf(first, { ...hindered, generation: 1 }).robots.get("r1")?.blockedReason).toBe(
       "cannot claim",
     );
-    expect(hindrance({ kind: "ticked", robot: "r1", generation: 1 })).toBe("cannot claim");
-    expect(hindrance({ kind: "winner", robot: "r1", generation: 1 })).toBe("");
-    expect(hindrance({ kind: "written", robot: "r1", generation: 1, file: {} })).toBe("");
-    expect(hindrance({ kind: "restarted", robot: "r1", generation: 2 })).toBe("");
+    expect(blockedReason({ kind: "ticked", robot: "r1", generation: 1 })).toBe("cannot claim");
+    expect(blockedReason({ kind: "winner", robot: "r1", generation: 1 })).toBe("");
+    expect(blockedReason({ kind: "written", robot: "r1", generation: 1, file: {} })).toBe("");
+    expect(blockedReason({ kind: "restarted", robot: "r1", generation: 2 })).toBe("");
     const late = { ...hindered, generation: 1 };
-    expect(hindrance({ kind: "restarted", robot: "r1", generation: 2 }, late)).toBe("");
+    expect(blockedReason({ kind: "restarted", robot: "r1", generation: 2 }, late)).toBe("");
   });
 
-  test("knows the winner and its file", () => {
+  test("records the winner and its file", () => {
     const file = { path: "/f", bytes: 3, sha256: "abc" };
     const tally = tallyOf(
       { kind: "winner", robot: "r1", count: 1 },
@@ -100,7 +98,7 @@ describe("RunTally", () => {
     expect(tally).toMatchObject({ winner: "r1", claims: 1, written: { robot: "r1", ...file } });
   });
 
-  test("keeps the reasons of the last violations only", () => {
+  test("keeps only the 20 most recent violation reasons", () => {
     const events = Array.from({ length: 30 }, (_, i): HearsayEvent => {
       return { kind: "invariant-violated", robot: "r1", reason: `reason ${i}` };
     });

@@ -1,11 +1,9 @@
-/**
- * Goal: the live view draws in place, follows the size of the terminal and gives the cursor back.
- */
+/** Tests redrawing, resizing and cursor handling in the live view. */
 import { EventEmitter } from "node:events";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { UNICODE } from "../../../../coordinator/ui/terminal/glyphs.ts";
 import { TerminalView } from "../../../../coordinator/run/observe/terminal_view.ts";
-import { Screen } from "../../../support/screen.ts";
+import { Screen } from "../../../../tools/screen.ts";
 import { merged, STARTED_AT_MS, viewOf } from "./views.ts";
 
 class FakeProcess extends EventEmitter {
@@ -36,7 +34,7 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-test("draws ten times a second at most, however often something happens", () => {
+test("draws at most ten frames per second regardless of the update rate", () => {
   const { view, writes, screen } = setUp();
   const run = viewOf({ known: [1, 2] });
   for (let i = 0; i < 1000; i += 1) {
@@ -50,7 +48,7 @@ test("draws ten times a second at most, however often something happens", () => 
   expect(screen.wraps).toBe(0);
 });
 
-test("lets time go on while nothing happens", () => {
+test("advances the clock without new events", () => {
   const { view, screen } = setUp();
   view.update(viewOf({ known: [1] }));
   expect(screen.lines[0]).toMatch(/0\.0 s$/);
@@ -59,7 +57,7 @@ test("lets time go on while nothing happens", () => {
   view.close();
 });
 
-test("shows the last state when it closes, and gives the cursor back", () => {
+test("draws the final state and restores the cursor on close", () => {
   const { view, screen, signals } = setUp();
   const run = viewOf({ known: [1] });
   view.note("a note");
@@ -75,20 +73,20 @@ test("shows the last state when it closes, and gives the cursor back", () => {
   expect(vi.getTimerCount()).toBe(0);
 });
 
-test("writes nothing at all for a run that never began", () => {
+test("writes nothing if closed before the first update", () => {
   const { view, writes } = setUp();
   view.close();
   expect(writes).toEqual([]);
 });
 
-test("gives the cursor back when the process exits without closing it", () => {
+test("restores the cursor when the process exits without closing the view", () => {
   const { view, screen, signals } = setUp();
   view.update(viewOf({ known: [1] }));
   signals.emit("exit");
   expect(screen.cursorVisible).toBe(true);
 });
 
-test("keeps a note above the picture", () => {
+test("prints notes above the frame", () => {
   const { view, screen } = setUp();
   view.update(viewOf({ known: [1] }));
   view.note("late\u001b[2J note");
@@ -99,7 +97,7 @@ test("keeps a note above the picture", () => {
   view.close();
 });
 
-test("fits the terminal after its size changed", () => {
+test("adapts to a terminal resize", () => {
   const { view, screen, terminal } = setUp(80, 24);
   view.update(viewOf({ known: Array.from({ length: 30 }, () => 1) }));
   expect(screen.lines.filter((line) => /^ r\d/.test(line)).length).toBeGreaterThan(5);

@@ -1,16 +1,14 @@
-/**
- * Goal: a trail reaches back to the beginning in bounded memory.
- */
+/** Tests sampling and downsampling in Trail. */
 import { expect, test } from "vitest";
 import { Trail } from "../../../../coordinator/run/observe/trail.ts";
 
-test("takes a sample a period at most", () => {
+test("records at most one sample per interval", () => {
   const trail = new Trail(100);
   for (const nowMs of [0, 50, 99, 100, 150, 260]) trail.add(nowMs, nowMs);
   expect(trail.samples).toEqual([0, 100, 260]);
 });
 
-test("never keeps many samples, and the first and last ones are about where it began and ended", () => {
+test("covers the whole time range with a bounded number of samples", () => {
   const trail = new Trail(100);
   for (let nowMs = 0; nowMs < 1_000_000; nowMs += 100) trail.add(nowMs, nowMs);
   expect(trail.samples.length).toBeLessThan(256);

@@ -1,5 +1,5 @@
 /**
- * Views of runs made by hand.
+ * Builders for RunView test fixtures.
  *
  * @module
  */
@@ -10,14 +10,17 @@ import { robotId } from "../../../../robots/engine/ids.ts";
 import type { HearsayEvent } from "../../../../robots/runtime/events.ts";
 import { RUN_CONFIG } from "../../../support/run_config.ts";
 
-/** When these runs begin, milliseconds since the Unix epoch. */
+/** Start time of the fixture runs, in milliseconds since the Unix epoch. */
 export const STARTED_AT_MS = 1_000_000;
 
 export interface ViewOptions {
-  /** Words that each robot knows, r1 first; `undefined` for one that nothing is known of. */
+  /**
+   * Number of words each robot knows, starting with r1. `undefined` means the robot has not
+   * reported.
+   */
   readonly known: readonly (number | undefined)[];
   readonly total?: number;
-  /** What happened besides. */
+  /** Additional events to apply. */
   readonly events?: readonly HearsayEvent[];
   readonly rules?: readonly string[];
   readonly backlogs?: Readonly<Record<string, number>>;
@@ -27,7 +30,7 @@ export interface ViewOptions {
   readonly hosts?: readonly string[];
 }
 
-/** A run in which each robot knows as much as it is said to. */
+/** Builds a view in which each robot has the given progress. */
 export function viewOf(options: ViewOptions): RunView & { tally: RunTally } {
   const {
     known,
@@ -38,7 +41,7 @@ export function viewOf(options: ViewOptions): RunView & { tally: RunTally } {
     run = "demo",
     hosts,
   } = options;
-  if (!isRunName(run)) throw new Error(`cannot name a run ${run}`);
+  if (!isRunName(run)) throw new Error(`invalid run name: ${run}`);
   const tally = new RunTally(known.map((_, i) => `r${i + 1}`));
   known.forEach((words, i) => {
     if (words === undefined) return;
@@ -55,14 +58,14 @@ export function viewOf(options: ViewOptions): RunView & { tally: RunTally } {
     run,
     tally,
     startedAtMs: STARTED_AT_MS,
-    places: known.map((_, i) => robotId(`r${i + 1}`)),
+    slots: known.map((_, i) => robotId(`r${i + 1}`)),
     rules,
     backlogs: new Map(Object.entries(backlogs)),
     state: "state" in options ? options.state : "running",
   };
 }
 
-/** A robot has learned something. */
+/** Builds a `merged` event that sets a robot's progress. */
 export function merged(
   robot: string,
   known: number,

@@ -1,6 +1,4 @@
-/**
- * Goal: the live view only on a terminal, and a clean stdout with --json.
- */
+/** Tests how the view is chosen from the flags and the terminal. */
 import { PassThrough } from "node:stream";
 import { expect, test } from "vitest";
 import { PlainView } from "../../../../coordinator/run/observe/plain_view.ts";
@@ -13,7 +11,7 @@ function environment(isTTY: boolean, env: NodeJS.ProcessEnv = { TERM: "xterm" })
   return { env, stdout, stderr };
 }
 
-test("shows a run live on a terminal", () => {
+test("uses the live view on a terminal", () => {
   const watcher = makeWatcher({ json: false, live: true }, environment(true));
   expect(watcher).toBeInstanceOf(TerminalView);
   expect(watcher).toMatchObject({ wantsBacklogs: true, ownsTerminal: true });
@@ -25,23 +23,23 @@ test.each<[string, boolean, boolean, NodeJS.ProcessEnv]>([
   ["a dumb terminal", true, true, { TERM: "dumb" }],
   ["CI", true, true, { TERM: "xterm", CI: "true" }],
 ])("writes plain lines to stdout for %s", (_, isTTY, live, env) => {
-  const around = environment(isTTY, env);
-  const watcher = makeWatcher({ json: false, live }, around);
+  const io = environment(isTTY, env);
+  const watcher = makeWatcher({ json: false, live }, io);
   expect(watcher).toBeInstanceOf(PlainView);
   watcher.note("a line");
-  expect(String(around.stdout.read())).toBe("a line\n");
+  expect(String(io.stdout.read())).toBe("a line\n");
   expect(watcher.ownsTerminal).toBeUndefined();
 });
 
-test("keeps stdout free with --json, on a terminal too", () => {
-  const around = environment(true);
-  makeWatcher({ json: true, live: true }, around).note("a line");
-  expect(around.stdout.read()).toBeNull();
-  expect(String(around.stderr.read())).toBe("a line\n");
+test("writes to stderr with --json, even on a terminal", () => {
+  const io = environment(true);
+  makeWatcher({ json: true, live: true }, io).note("a line");
+  expect(io.stdout.read()).toBeNull();
+  expect(String(io.stderr.read())).toBe("a line\n");
 });
 
-test("outlives a reader that goes away", () => {
-  const around = environment(false);
-  makeWatcher({ json: false, live: true }, around);
-  expect(() => around.stdout.emit("error", new Error("EPIPE"))).not.toThrow();
+test("ignores EPIPE on stdout", () => {
+  const io = environment(false);
+  makeWatcher({ json: false, live: true }, io);
+  expect(() => io.stdout.emit("error", new Error("EPIPE"))).not.toThrow();
 });

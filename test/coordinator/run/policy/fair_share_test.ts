@@ -1,6 +1,5 @@
 /**
- * Fair shares: every robot has a place as long as there is room, and no host has much more than
- * another that has room.
+ * Tests that fairShares() balances robots across hosts within their capacities.
  *
  * @module
  */
@@ -20,7 +19,7 @@ function sum(numbers: Iterable<number>): number {
   return total;
 }
 
-test("places every robot, or as many as there is room for", () => {
+test("assigns every robot, up to the total capacity", () => {
   fc.assert(
     fc.property(hosts, robots, (list, count) => {
       const shares = fairShares(list, count);
@@ -34,18 +33,18 @@ test("places every robot, or as many as there is room for", () => {
   );
 });
 
-test("hosts with room enough differ by one robot at most", () => {
+test("keeps hosts with spare capacity within one robot of each other", () => {
   fc.assert(
     fc.property(hosts, robots, (list, count) => {
       fc.pre(list.length > 0);
-      const roomy = list.map(({ id }) => ({ id, capacity: 1000 }));
-      const shares = [...fairShares(roomy, count).values()];
+      const unlimited = list.map(({ id }) => ({ id, capacity: 1000 }));
+      const shares = [...fairShares(unlimited, count).values()];
       expect(Math.max(...shares) - Math.min(...shares)).toBeLessThanOrEqual(1);
     }),
   );
 });
 
-test("a host has fewer robots than another less one only when it is full", () => {
+test("leaves a host more than one robot behind only if it is full", () => {
   fc.assert(
     fc.property(hosts, robots, (list, count) => {
       const shares = fairShares(list, count);
@@ -58,7 +57,7 @@ test("a host has fewer robots than another less one only when it is full", () =>
   );
 });
 
-test("every host computes the same, in whatever order it heard of the others", () => {
+test("returns the same result for any order of hosts", () => {
   const orders = hosts.chain((list) =>
     fc.tuple(
       fc.constant(list),
@@ -73,7 +72,7 @@ test("every host computes the same, in whatever order it heard of the others", (
   );
 });
 
-test("changes nothing of what it is given", () => {
+test("does not mutate its input", () => {
   const list = [
     { id: "b", capacity: 1 },
     { id: "a", capacity: 5 },
@@ -85,6 +84,6 @@ test("changes nothing of what it is given", () => {
   expect(list.map(({ id }) => id)).toEqual(["b", "a"]);
 });
 
-test("without hosts nobody has a share", () => {
+test("returns an empty map when there are no hosts", () => {
   expect(fairShares([], 7).size).toBe(0);
 });

@@ -1,5 +1,5 @@
 /**
- * Restarts: soon at first, later for those that die young, never for those that are broken.
+ * Tests restart backoff, jitter and the restart budget.
  *
  * @module
  */
@@ -11,47 +11,49 @@ import {
   HEALTHY_MS,
   killEveryMsMin,
   RestartPolicy,
-  YOUNG_DEATHS_MAX,
+  EARLY_CRASHES_MAX,
 } from "../../../../coordinator/run/policy/restart_policy.ts";
 
-const LEAST = (): number => 0;
-const MOST = (): number => 1 - Number.EPSILON;
+const MIN_RANDOM = (): number => 0;
+const MAX_RANDOM = (): number => 1 - Number.EPSILON;
 
-/** The delays after `deaths` deaths in a row, each after a life of `livedMs`. */
-function delays(policy: RestartPolicy, deaths: number, livedMs: number, random = MOST) {
-  return Array.from({ length: deaths }, () => policy.died(livedMs, random));
+/** Returns the restart delays for consecutive crashes, each after `uptimeMs`. */
+function delays(policy: RestartPolicy, crashes: number, uptimeMs: number, random = MAX_RANDOM) {
+  return Array.from({ length: crashes }, () => policy.recordCrash(uptimeMs, random));
 }
 
-test("the delay doubles with each young death, up to the longest", () => {
+test("doubles the delay after each early crash, up to the maximum", () => {
   expect(delays(new RestartPolicy(), 8, 10)).toEqual([100, 200, 400, 800, 1600, 3200, 5000, 5000]);
 });
 
-test("a jitter of half the delay keeps apart those that died together", () => {
-  const [least, most] = [LEAST, MOST].map((random) => delays(new RestartPolicy(), 4, 0, random));
+test("jitter reduces the delay by up to half", () => {
+  const [least, most] = [MIN_RANDOM, MAX_RANDOM].map((random) =>
+    delays(new RestartPolicy(), 4, 0, random),
+  );
   expect(least).toEqual([50, 100, 200, 400]);
   expect(most).toEqual([100, 200, 400, 800]);
 });
 
-test("a healthy life makes the next restart quick again", () => {
+test("resets the backoff after a healthy uptime", () => {
   const policy = new RestartPolicy();
   delays(policy, 5, 0);
-  expect(policy.died(HEALTHY_MS, MOST)).toBe(BACKOFF_MS_MIN);
+  expect(policy.recordCrash(HEALTHY_MS, MAX_RANDOM)).toBe(BACKOFF_MS_MIN);
   expect(delays(policy, 2, HEALTHY_MS - 1)).toEqual([100, 200]);
 });
 
-test("every delay lies within its bounds, whatever the lives and the luck", () => {
-  const deaths = fc.array(
+test("keeps the delay within bounds for any uptime and jitter", () => {
+  const crashes = fc.array(
     fc.record({
-      livedMs: fc.integer({ min: 0, max: 10_000 }),
-      luck: fc.double({ min: 0, max: 1, maxExcluded: true, noNaN: true }),
+      uptimeMs: fc.integer({ min: 0, max: 10_000 }),
+      jitter: fc.double({ min: 0, max: 1, maxExcluded: true, noNaN: true }),
     }),
-    { maxLength: YOUNG_DEATHS_MAX },
+    { maxLength: EARLY_CRASHES_MAX },
   );
   fc.assert(
-    fc.property(deaths, (list) => {
+    fc.property(crashes, (list) => {
       const policy = new RestartPolicy();
-      for (const { livedMs, luck } of list) {
-        const delayMs = policy.died(livedMs, () => luck);
+      for (const { uptimeMs, jitter } of list) {
+        const delayMs = policy.recordCrash(uptimeMs, () => jitter);
         expect(delayMs).toBeGreaterThanOrEqual(BACKOFF_MS_MIN / 2);
         expect(delayMs).toBeLessThanOrEqual(BACKOFF_MS_MAX);
         expect(Number.isInteger(delayMs)).toBe(true);
@@ -60,26 +62,29 @@ test("every delay lies within its bounds, whatever the lives and the luck", () =
   );
 });
 
-test("a robot that dies young too often in a row is given up", () => {
+test("stops restarting after too many consecutive early crashes", () => {
   const policy = new RestartPolicy();
-  expect(delays(policy, YOUNG_DEATHS_MAX, 0)).not.toContain(undefined);
-  expect(policy.died(0, MOST)).toBeUndefined();
+  expect(delays(policy, EARLY_CRASHES_MAX, 0)).not.toContain(undefined);
+  expect(policy.recordCrash(0, MAX_RANDOM)).toBeUndefined();
 });
 
-test("one that is healthy in between is never given up", () => {
+test("keeps restarting a robot that is periodically healthy", () => {
   const policy = new RestartPolicy();
   for (let round = 1; round <= 100; round++) {
-    expect(delays(policy, YOUNG_DEATHS_MAX, 0)).not.toContain(undefined);
-    expect(policy.died(HEALTHY_MS, MOST)).toBe(BACKOFF_MS_MIN);
+    expect(delays(policy, EARLY_CRASHES_MAX, 0)).not.toContain(undefined);
+    expect(policy.recordCrash(HEALTHY_MS, MAX_RANDOM)).toBe(BACKOFF_MS_MIN);
   }
 });
 
-test.each([1, 3, 10, 1000])("of %d robots killed at random each lives long enough", (robots) => {
-  expect(killEveryMsMin(robots) * robots).toBeGreaterThanOrEqual(HEALTHY_MS);
-  expect((killEveryMsMin(robots) - 1) * robots).toBeLessThan(HEALTHY_MS);
-});
+test.each([1, 3, 10, 1000])(
+  "killEveryMsMin(%d) is the shortest interval that keeps the average uptime healthy",
+  (robots) => {
+    expect(killEveryMsMin(robots) * robots).toBeGreaterThanOrEqual(HEALTHY_MS);
+    expect((killEveryMsMin(robots) - 1) * robots).toBeLessThan(HEALTHY_MS);
+  },
+);
 
-test("a crash loop is given up within a minute", () => {
-  const waits = delays(new RestartPolicy(), YOUNG_DEATHS_MAX, 0).map((delayMs) => delayMs ?? 0);
+test("exhausts the restart budget of a crash loop within a minute", () => {
+  const waits = delays(new RestartPolicy(), EARLY_CRASHES_MAX, 0).map((delayMs) => delayMs ?? 0);
   expect(waits.reduce((sum, delayMs) => sum + delayMs, 0)).toBeLessThan(60_000);
 });

@@ -1,32 +1,32 @@
 /**
- * A share may be destroyed only while others have all its words.
+ * Tests when fault injection may delete a share.
  *
  * @module
  */
 import { expect, test } from "vitest";
-import { mayForget } from "../../../../coordinator/run/policy/share_redundancy.ts";
+import { isShareRedundant } from "../../../../coordinator/run/policy/share_redundancy.ts";
 import { encodeUpdate } from "../../../../robots/secret/codec.ts";
 
 const WORDS = 4;
 
-function share(hand: readonly number[]): Uint8Array {
-  return encodeUpdate(hand.map((index) => ({ index, value: Uint8Array.of(index) })));
+function share(indexes: readonly number[]): Uint8Array {
+  return encodeUpdate(indexes.map((index) => ({ index, value: Uint8Array.of(index) })));
 }
 
-function shares(hands: Record<string, number[]>): Map<string, Uint8Array> {
-  return new Map(Object.entries(hands).map(([robot, hand]) => [robot, share(hand)]));
+function shares(assignments: Record<string, number[]>): Map<string, Uint8Array> {
+  return new Map(Object.entries(assignments).map(([robot, indexes]) => [robot, share(indexes)]));
 }
 
-test("may be forgotten when every word is in another share, whoever has it", () => {
-  expect(mayForget(shares({ r1: [0, 1], r2: [0, 2], r3: [1, 3] }), "r1", WORDS)).toBe(true);
+test("a share is redundant when each of its words is in another share", () => {
+  expect(isShareRedundant(shares({ r1: [0, 1], r2: [0, 2], r3: [1, 3] }), "r1", WORDS)).toBe(true);
 });
 
-test("must not be forgotten when a single word is nowhere else", () => {
-  expect(mayForget(shares({ r1: [0, 1], r2: [0, 2], r3: [2, 3] }), "r1", WORDS)).toBe(false);
-  expect(mayForget(shares({ r1: [3] }), "r1", WORDS)).toBe(false);
+test("a share is not redundant when it holds the only copy of a word", () => {
+  expect(isShareRedundant(shares({ r1: [0, 1], r2: [0, 2], r3: [2, 3] }), "r1", WORDS)).toBe(false);
+  expect(isShareRedundant(shares({ r1: [3] }), "r1", WORDS)).toBe(false);
 });
 
-test("who has no share has nothing to lose", () => {
-  expect(mayForget(shares({ r2: [0, 1, 2, 3] }), "r1", WORDS)).toBe(true);
-  expect(mayForget(shares({ r1: [], r2: [0] }), "r1", WORDS)).toBe(true);
+test("a missing or empty share is redundant", () => {
+  expect(isShareRedundant(shares({ r2: [0, 1, 2, 3] }), "r1", WORDS)).toBe(true);
+  expect(isShareRedundant(shares({ r1: [], r2: [0] }), "r1", WORDS)).toBe(true);
 });

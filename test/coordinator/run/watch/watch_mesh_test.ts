@@ -1,6 +1,4 @@
-/**
- * Goal: a mesh is shown with all its members, whichever of them is asked.
- */
+/** Tests watching a mesh through one of its members. */
 import { expect, it, onTestFinished } from "vitest";
 
 import { LiveFeed } from "../../../../coordinator/ui/web/live_feed.ts";
@@ -8,7 +6,7 @@ import { watchMesh } from "../../../../coordinator/run/watch/watch_mesh.ts";
 import { Mesh } from "../../../../robots/mesh/mod.ts";
 import { eventually } from "../../../support/eventually.ts";
 
-it("hears of every member and of their messages, and is none itself", async () => {
+it("receives events from every member without counting as a member", async () => {
   const a = await Mesh.open({ id: "a" });
   onTestFinished(() => a.close());
   const b = await Mesh.open({ id: "b", peers: [a.status().address] });
@@ -18,7 +16,7 @@ it("hears of every member and of their messages, and is none itself", async () =
     live.end("over");
     return observer.close();
   });
-  a.set("greeting", "hello");
+  a.set("message", "hello");
   const { tally } = live;
   await eventually(() => tally.robots.has("a") && tally.robots.has("b"));
   await eventually(() => tally.messages.sent > 0 && tally.messages.delivered > 0);

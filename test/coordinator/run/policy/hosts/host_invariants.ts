@@ -1,5 +1,5 @@
 /**
- * What must hold of the hosts of a run, at every moment.
+ * Invariants of the simulated hosts.
  *
  * @module
  */
@@ -8,7 +8,7 @@ import { COMMAND_TIMEOUT_MS } from "../../../../../robots/redis/connect.ts";
 import { LEASE_MS } from "../../../../../coordinator/run/host/leases.ts";
 import type {
   Invariant,
-  Occasion,
+  InvariantContext,
 } from "../../../../../coordinator/simulator/world/system/system.ts";
 import type { RobotId } from "../../../../../robots/engine/ids.ts";
 import { RedisNode } from "./redis_node.ts";
@@ -17,130 +17,141 @@ import { type Operation, SimulatedHost } from "./simulated_host.ts";
 export type HostNode = RedisNode | SimulatedHost;
 type HostInvariant = Invariant<HostNode, Operation>;
 
-/** A host that lives and reaches Redis renews its leases more often. */
+/**
+ * A host that has not renewed its leases for this long is considered down or partitioned from
+ * Redis.
+ */
 const SILENT_MS_MAX = 1000;
 
-/** How often all hosts are looked at: often beside all that is allowed. */
-const LOOK_EVERY_MS = 100;
+/** Interval between invariant checks, which is short relative to the bounds being checked. */
+const CHECK_INTERVAL_MS = 100;
 
-/** What it takes until a lease has run out, the robot is missed, and a host has started it, at the second try. */
+/**
+ * Time for a lease to expire, the robot to count as abandoned, and a host to start it after one
+ * command timeout.
+ */
 const TAKEOVER_MS_MAX = LEASE_MS + ABANDONED_MS + COMMAND_TIMEOUT_MS;
 
-/** A robot that dies at once each time is started at most so often within {@linkcode LOOP_MS}. */
+/** Maximum number of starts of a crash-looping robot within {@linkcode LOOP_MS}. */
 const LOOP_STARTS_MAX = 10;
 const LOOP_MS = 5000;
 
-/** The nodes as they were last seen. */
-class Seen {
-  readonly #hosts = new Map<string, Occasion<SimulatedHost>>();
+/** Tracks the most recent state of each node. */
+class NodeTracker {
+  readonly #hosts = new Map<string, InvariantContext<SimulatedHost>>();
   #redis: RedisNode | undefined;
-  #lookedMs = 0;
+  #checkedMs = 0;
 
-  /** Whether it is time to look at all of them again. */
-  note({ node, id, atMs }: Occasion<HostNode>): boolean {
+  /** Records a node's state and returns whether the next check is due. */
+  observe({ node, id, atMs }: InvariantContext<HostNode>): boolean {
     if (node instanceof SimulatedHost) this.#hosts.set(id, { node, id, atMs });
     else this.#redis = node;
-    if (atMs < this.#lookedMs + LOOK_EVERY_MS) return false;
-    this.#lookedMs = atMs;
+    if (atMs < this.#checkedMs + CHECK_INTERVAL_MS) return false;
+    this.#checkedMs = atMs;
     return true;
   }
 
-  /** The hosts that live and reach Redis. */
+  /** Returns the hosts that are up and can reach Redis. */
   connected(nowMs: number): SimulatedHost[] {
     return [...this.#hosts.values()]
-      .filter(({ node, atMs }) => Math.min(atMs, node.pulseMs) > nowMs - SILENT_MS_MAX)
+      .filter(({ node, atMs }) => Math.min(atMs, node.lastPollMs) > nowMs - SILENT_MS_MAX)
       .map(({ node }) => node);
   }
 
-  /** Whether each host has been well, or unheard of, for `forMs`. */
-  isCalm(nowMs: number, forMs: number): boolean {
+  /**
+   * Checks that each host has been either continuously healthy or continuously silent for `forMs`.
+   */
+  isStable(nowMs: number, forMs: number): boolean {
     const connected = this.connected(nowMs);
     return [...this.#hosts.values()].every(({ id, node }) => {
-      const sinceMs = connected.includes(node) ? node.wellSinceMs : this.#redis?.heardMs.get(id);
+      const sinceMs = connected.includes(node)
+        ? node.healthySinceMs
+        : this.#redis?.lastCommandMs.get(id);
       return (sinceMs ?? 0) <= nowMs - forMs;
     });
   }
 }
 
-/** Two hosts that reach Redis do not run the same robot for longer than a lease lasts. */
+/** Two connected hosts never run the same robot for longer than one lease period. */
 export function neverTwice(): HostInvariant {
-  const seen = new Seen();
+  const tracker = new NodeTracker();
   const sinceMs = new Map<RobotId, number>();
   return {
     name: "never_twice",
-    stepped(at) {
-      if (!seen.note(at)) return undefined;
-      const running = seen.connected(at.atMs).flatMap((host) => host.running);
+    afterStep(at) {
+      if (!tracker.observe(at)) return undefined;
+      const running = tracker.connected(at.atMs).flatMap((host) => host.running);
       const twice = new Set(running.filter((robot, index) => running.indexOf(robot) !== index));
       for (const robot of sinceMs.keys()) if (!twice.has(robot)) sinceMs.delete(robot);
       for (const robot of twice) {
         if (!sinceMs.has(robot)) sinceMs.set(robot, at.atMs);
         const forMs = Math.round(at.atMs - sinceMs.get(robot)!);
         if (forMs > LEASE_MS)
-          return `${robot} may run twice for ${LEASE_MS} ms: it does for ${forMs} ms`;
+          return `${robot} must not run on two hosts for more than ${LEASE_MS} ms, got ${forMs} ms`;
       }
       return undefined;
     },
   };
 }
 
-/** Whatever has happened to its host, a robot runs again soon on another one that is well. */
+/** After its host fails, a robot restarts on a healthy host within `TAKEOVER_MS_MAX`. */
 export function takenOver(robots: readonly RobotId[]): HostInvariant {
-  const seen = new Seen();
+  const tracker = new NodeTracker();
   const heldMs = new Map(robots.map((robot) => [robot, 0]));
   return {
     name: "taken_over",
-    stepped(at) {
-      if (!seen.note(at)) return undefined;
-      const hosts = seen.connected(at.atMs);
-      // One that waits for its restart is looked after, too.
+    afterStep(at) {
+      if (!tracker.observe(at)) return undefined;
+      const hosts = tracker.connected(at.atMs);
+      // A robot that is waiting for its restart also counts as held.
       for (const robot of hosts.flatMap((host) => host.robots.held)) heldMs.set(robot, at.atMs);
-      const room = hosts.reduce((sum, { capacity }) => sum + capacity, 0);
-      if (room < robots.length || !seen.isCalm(at.atMs, TAKEOVER_MS_MAX)) return undefined;
+      const totalCapacity = hosts.reduce((sum, { capacity }) => sum + capacity, 0);
+      if (totalCapacity < robots.length || !tracker.isStable(at.atMs, TAKEOVER_MS_MAX))
+        return undefined;
       const missing = robots.find((robot) => heldMs.get(robot)! < at.atMs - TAKEOVER_MS_MAX);
       if (missing === undefined) return undefined;
-      return `${missing} must run again within ${TAKEOVER_MS_MAX} ms: it is down since ${heldMs.get(missing)} ms`;
+      return `${missing} must restart within ${TAKEOVER_MS_MAX} ms, but has been down since ${heldMs.get(missing)} ms`;
     },
   };
 }
 
-/** A robot that was killed for a time runs nowhere before, as long as its host is well. */
+/** A killed robot stays down for the requested time, as long as its host is healthy. */
 export function staysDown(): HostInvariant {
-  const seen = new Seen();
+  const tracker = new NodeTracker();
   const killed = new Map<RobotId, { host: SimulatedHost; fromMs: number; untilMs: number }>();
   return {
     name: "stays_down",
-    operated({ node, atMs }, { forMs }, robot) {
+    afterOperation({ node, atMs }, { forMs }, robot) {
       if (!(node instanceof SimulatedHost) || robot === undefined) return undefined;
-      const fromMs = atMs + LOOK_EVERY_MS;
+      const fromMs = atMs + CHECK_INTERVAL_MS;
       killed.set(robot as RobotId, { host: node, fromMs, untilMs: atMs + forMs });
       return undefined;
     },
-    stepped(at) {
-      if (!seen.note(at)) return undefined;
-      const hosts = seen.connected(at.atMs);
+    afterStep(at) {
+      if (!tracker.observe(at)) return undefined;
+      const hosts = tracker.connected(at.atMs);
       for (const [robot, { host, fromMs, untilMs }] of killed) {
-        const isWell = hosts.includes(host) && host.wellSinceMs < fromMs;
-        if (!isWell || at.atMs > untilMs) killed.delete(robot);
+        const isHealthy = hosts.includes(host) && host.healthySinceMs < fromMs;
+        if (!isHealthy || at.atMs > untilMs) killed.delete(robot);
         else if (at.atMs > fromMs && hosts.some(({ running }) => running.includes(robot)))
-          return `${robot} must be down until ${untilMs} ms: it runs`;
+          return `${robot} must stay down until ${untilMs} ms, but is running`;
       }
       return undefined;
     },
   };
 }
 
-/** Who dies again and again is started later each time. */
+/** Restarts of a crash-looping robot back off. */
 export function crashLoopsSlowDown(): HostInvariant {
   return {
     name: "crash_loops_slow_down",
-    stepped({ node, atMs }) {
+    afterStep({ node, atMs }) {
       if (!(node instanceof SimulatedHost)) return undefined;
       const recent = node.starts.filter((start) => start.atMs > atMs - LOOP_MS);
       const robot = recent.at(-1)?.robot;
       const starts = recent.filter((start) => start.robot === robot).length;
       if (starts <= LOOP_STARTS_MAX) return undefined;
-      return `${robot} may start ${LOOP_STARTS_MAX} times in ${LOOP_MS} ms: it has started ${starts} times`;
+      return `${robot} must start at most ${LOOP_STARTS_MAX} times in ${LOOP_MS} ms, got ${starts}`;
     },
   };
 }

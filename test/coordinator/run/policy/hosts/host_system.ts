@@ -1,6 +1,6 @@
 /**
- * Hosts that share the robots of a run, as a system of the simulated world: r1 is Redis, the others are
- * hosts. Robots need Redis for all they do, so a host that is cut off from it may keep its own.
+ * A simulated system of hosts that share a run's robots. Node r1 is Redis and the others are hosts.
+ * A host partitioned from Redis may keep its robots, since they can do nothing without Redis.
  *
  * @module
  */
@@ -18,32 +18,32 @@ import {
 import { type HostMessage, RedisNode } from "./redis_node.ts";
 import { type Operation, SimulatedHost } from "./simulated_host.ts";
 
-/** Once all is well nothing moves for so long. */
-const CALM_MS = 5000;
+/** The system has converged once no robot has moved for this long. */
+const STABLE_MS = 5000;
 
-export interface RunOfHosts {
-  readonly places: number;
-  /** How many of them die young each time. */
+export interface HostSystemOptions {
+  readonly slots: number;
+  /** Number of robots that always crash shortly after starting. */
   readonly broken: number;
 }
 
 export function hostSystem({
-  places,
+  slots,
   broken: brokenCount,
-}: RunOfHosts): System<HostMessage, Operation, HostNode> {
-  const robots = Array.from({ length: places }, (_, i) => robotId(`robot${i + 1}`));
+}: HostSystemOptions): System<HostMessage, Operation, HostNode> {
+  const robots = Array.from({ length: slots }, (_, i) => robotId(`robot${i + 1}`));
   const broken = robots.slice(0, brokenCount);
   const healthy = robots.slice(brokenCount);
   return {
     create(world) {
       const redis = world.ids[0]!;
       if (world.id === redis) return new RedisNode(world);
-      // The second host is small. Each other one has room for all.
-      const capacity = world.id === world.ids[2] ? 1 : places;
-      return new SimulatedHost({ redis, capacity, places: robots, broken }, world);
+      // The second host has capacity for one robot; every other host can run them all.
+      const capacity = world.id === world.ids[2] ? 1 : slots;
+      return new SimulatedHost({ redis, capacity, slots: robots, broken }, world);
     },
     operation: (random) => ({
-      kill: Math.floor(random() * 2 * places),
+      kill: Math.floor(random() * 2 * slots),
       forMs: random() < 0.5 ? 0 : 2 * LEASE_MS,
     }),
     invariants: () => [neverTwice(), takenOver(healthy), staysDown(), crashLoopsSlowDown()],
@@ -55,7 +55,7 @@ export function hostSystem({
   };
 }
 
-/** Whether each robot that can live runs once, each host has its share, and nothing moves. */
+/** Checks that each healthy robot runs exactly once and the assignment is balanced and stable. */
 function isSettled(hosts: readonly SimulatedHost[], healthy: readonly RobotId[]): boolean {
   if (hosts.length === 0) return true;
   const running = hosts.flatMap((host) => host.running).sort();
@@ -66,9 +66,9 @@ function isSettled(hosts: readonly SimulatedHost[], healthy: readonly RobotId[])
   );
   return hosts.every(
     (host, index) =>
-      host.calmMs >= CALM_MS &&
+      host.stableMs >= STABLE_MS &&
       host.robots.held.length === host.running.length &&
-      // Those that were given up keep their places.
+      // Failed robots still count toward the shares, so allow one extra.
       host.running.length <= shares.get(String(index))! + 1,
   );
 }

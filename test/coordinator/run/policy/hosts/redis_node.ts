@@ -1,5 +1,5 @@
 /**
- * Redis as a node: it runs the commands of each connection once and in order.
+ * A simulated Redis node that executes each connection's commands in order and at most once.
  *
  * @module
  */
@@ -12,9 +12,9 @@ import { SimulatedRedis } from "./simulated_redis.ts";
 type Method = Exclude<keyof SimulatedRedis, symbol>;
 
 export interface Command {
-  /** Who sends it: a name for each life of a host. */
+  /** The sender's name, unique to each generation of a host. */
   readonly host: string;
-  /** Rises, also from one life of a host to the next. */
+  /** Sequence number, which keeps increasing across a host's generations. */
   readonly number: number;
   readonly method: Method;
   readonly args: readonly unknown[];
@@ -22,15 +22,15 @@ export interface Command {
 
 export interface Reply {
   readonly number: number;
-  /** `null` for none. */
+  /** The command's result, or `null` if it has none. */
   readonly result: unknown;
 }
 
 export type HostMessage = Command | Reply;
 
 export class RedisNode implements SystemNode<HostMessage, unknown> {
-  /** When it heard of each host for the last time. */
-  readonly heardMs = new Map<string, number>();
+  /** When the last command from each host arrived. */
+  readonly lastCommandMs = new Map<string, number>();
   readonly #world: SystemEnvironment<HostMessage>;
   readonly #redis: SimulatedRedis;
 
@@ -45,9 +45,10 @@ export class RedisNode implements SystemNode<HostMessage, unknown> {
     const { disk } = this.#world;
     const [last = "0"] = disk.texts(from);
     if (number <= Number(last)) return;
-    // Not data of Redis: connections do not outlive it, so what is late never comes.
+    // Persist the sequence number to model TCP: after a real restart, commands from old connections
+    // never arrive.
     disk.write(from, [String(number)]);
-    this.heardMs.set(from, this.#world.nowMs());
+    this.lastCommandMs.set(from, this.#world.nowMs());
     const run = this.#redis[method] as (host: string, ...args: readonly unknown[]) => unknown;
     const result = run.call(this.#redis, host, ...args) ?? null;
     this.#world.send(from, { number, result });

@@ -1,5 +1,6 @@
 /**
- * A host in virtual time: the real decisions, and processes and connections as the real ones behave.
+ * A host in virtual time. It runs the real scheduling policy with simulated processes and
+ * connections.
  *
  * @module
  */
@@ -8,7 +9,7 @@ import {
   HostedRobots,
   type RobotProcess,
 } from "../../../../../coordinator/run/policy/hosted_robots.ts";
-import { LivingHosts } from "../../../../../coordinator/run/policy/living_hosts.ts";
+import { HostLiveness } from "../../../../../coordinator/run/policy/host_liveness.ts";
 import { COMMAND_TIMEOUT_MS } from "../../../../../robots/redis/connect.ts";
 import { LEASE_MS, RENEW_MS } from "../../../../../coordinator/run/host/leases.ts";
 import type {
@@ -16,28 +17,28 @@ import type {
   SystemEnvironment,
 } from "../../../../../coordinator/simulator/world/system/system.ts";
 import type { RobotId } from "../../../../../robots/engine/ids.ts";
-import type { Cancel } from "../../../../../robots/engine/surroundings.ts";
+import type { Cancel } from "../../../../../robots/engine/environment.ts";
 import type { Command, HostMessage } from "./redis_node.ts";
 import type { SimulatedRedis } from "./simulated_redis.ts";
 
-const PULSE_MS = RENEW_MS / 2;
+const POLL_MS = RENEW_MS / 2;
 
-/** Requests that a host works on at once. */
+/** Number of start jobs that a host processes concurrently. */
 const WORKERS = 2;
 
-/** Commands of one life. */
+/** Sequence numbers reserved for each generation. */
 const COMMANDS_MAX = 1e6;
 
-/** Pause before a worker without a request, or without room, looks again. */
+/** Polling delay when the queue is empty or the host is full. */
 const IDLE_MS = 200;
 
-/** How often a process hangs when it is asked to end. */
+/** Probability that a process hangs when asked to exit. */
 const HANG_RATE = 0.2;
 
 type Method = Command["method"];
 type Rest<F> = F extends (host: string, ...rest: infer R) => unknown ? R : [];
 
-/** Kills one of a host's robots, the `kill`-th, which stays down for `forMs` at least. */
+/** Kills the host's robot at index `kill` and keeps it down for at least `forMs`. */
 export interface Operation {
   readonly kill: number;
   readonly forMs: number;
@@ -46,8 +47,8 @@ export interface Operation {
 export interface HostPlan {
   readonly redis: string;
   readonly capacity: number;
-  readonly places: readonly RobotId[];
-  /** Robots that die young each time. */
+  readonly slots: readonly RobotId[];
+  /** Robots that always crash shortly after starting. */
   readonly broken: readonly RobotId[];
 }
 
@@ -58,21 +59,21 @@ interface SimulatedProcess extends RobotProcess {
 export class SimulatedHost implements SystemNode<HostMessage, Operation> {
   readonly capacity: number;
   readonly robots: HostedRobots<SimulatedProcess>;
-  /** Since when it has renewed its leases in time without a break. */
-  wellSinceMs = Infinity;
-  /** When it last renewed its leases and heard of the other hosts. */
-  pulseMs = -Infinity;
-  /** Each start of a process. */
+  /** Start of the current streak of timely lease renewals. */
+  healthySinceMs = Infinity;
+  /** Time of the last successful lease renewal and heartbeat. */
+  lastPollMs = -Infinity;
+  /** Log of process starts. */
   readonly starts: { readonly robot: RobotId; readonly atMs: number }[] = [];
   readonly #plan: HostPlan;
   readonly #world: SystemEnvironment<HostMessage>;
   readonly #name: string;
-  readonly #living = new LivingHosts(LEASE_MS);
+  readonly #liveness = new HostLiveness(LEASE_MS);
   readonly #awaited = new Map<number, { settle: (result: never) => void; cancel: Cancel }>();
   #commands: number;
   #beat = 0;
-  #pulsing = false;
-  /** When a robot was started or ended here for the last time. */
+  #polling = false;
+  /** When a robot last started or exited on this host. */
   #changedMs: number;
 
   constructor(plan: HostPlan, world: SystemEnvironment<HostMessage>) {
@@ -84,10 +85,10 @@ export class SimulatedHost implements SystemNode<HostMessage, Operation> {
     this.#name = `${world.id}/${world.generation}`;
     this.robots = new HostedRobots({
       ...world,
-      giveAway: (robot) =>
-        this.#ask("release", [robot], () => this.#ask("request", [[robot]], () => {})),
+      requeue: (robot) =>
+        this.#send("release", [robot], () => this.#send("request", [[robot]], () => {})),
     });
-    this.#pulse();
+    this.#poll();
     for (let worker = 0; worker < WORKERS; worker++) this.#work();
   }
 
@@ -102,7 +103,7 @@ export class SimulatedHost implements SystemNode<HostMessage, Operation> {
   operate({ kill, forMs }: Operation): RobotId | undefined {
     const process = this.robots.children[kill];
     if (process === undefined) return undefined;
-    this.robots.of(process.robot).downMs = forMs;
+    this.robots.recordOf(process.robot).downMs = forMs;
     process.kill();
     return process.robot;
   }
@@ -111,98 +112,101 @@ export class SimulatedHost implements SystemNode<HostMessage, Operation> {
     return this.robots.children.map(({ robot }) => robot);
   }
 
-  /** For how long nothing has started or ended here. */
-  get calmMs(): number {
+  /** Time since a robot last started or exited on this host. */
+  get stableMs(): number {
     return this.#world.nowMs() - this.#changedMs;
   }
 
-  /** Renews the leases, balances and adopts, as Host does. */
-  #pulse(): void {
-    this.#world.after(PULSE_MS, () => this.#pulse());
-    if (this.#pulsing) return;
-    this.#pulsing = true;
-    const end = (): void => void (this.#pulsing = false);
-    const { places, capacity } = this.#plan;
+  /** Renews leases, rebalances and adopts robots, mirroring `Host`. */
+  #poll(): void {
+    this.#world.after(POLL_MS, () => this.#poll());
+    if (this.#polling) return;
+    this.#polling = true;
+    const end = (): void => void (this.#polling = false);
+    const { slots, capacity } = this.#plan;
     const balance = (announced: [string, { capacity: number; beat: number }][]): void => {
       const nowMs = this.#world.nowMs();
-      const [living, dead] = [true, false].map((generations) =>
+      const [alive, dead] = [true, false].map((isAlive) =>
         announced.filter(
-          ([host, { beat }]) => this.#living.generations(host, beat, nowMs) === generations,
+          ([host, { beat }]) => this.#liveness.isAlive(host, beat, nowMs) === isAlive,
         ),
       ) as [typeof announced, typeof announced];
-      if (dead.length > 0) this.#ask("withdraw", [dead.map(([host]) => host)], () => {});
-      const loads = living.map(([id, { capacity: room }]) => ({ id, capacity: room }));
-      this.robots.balance(fairShares(loads, places.length).get(this.#name) ?? 0);
-      this.#noteContact();
-      if (this.robots.room <= 0) end();
-      else this.#ask("holders", [places], adopt, end);
+      if (dead.length > 0) this.#send("withdraw", [dead.map(([host]) => host)], () => {});
+      const loads = alive.map(([id, { capacity: hostCapacity }]) => ({
+        id,
+        capacity: hostCapacity,
+      }));
+      this.robots.balance(fairShares(loads, slots.length).get(this.#name) ?? 0);
+      this.#recordContact();
+      if (this.robots.spareCapacity <= 0) end();
+      else this.#send("holders", [slots], adopt, end);
     };
     const adopt = (holders: [RobotId, string | null][]): void => {
       const held = new Map(holders.map(([robot, holder]) => [robot, holder ?? undefined]));
       const abandoned = this.robots.abandoned(held);
       if (abandoned.length === 0) end();
-      else this.#ask("request", [abandoned], end, end);
+      else this.#send("request", [abandoned], end, end);
     };
     const renewed = (lost: RobotId[]): void => {
-      for (const robot of lost) this.robots.lost(robot);
-      this.#ask("announce", [{ capacity, beat: (this.#beat += 1) }], balance, end);
+      for (const robot of lost) this.robots.leaseLost(robot);
+      this.#send("announce", [{ capacity, beat: (this.#beat += 1) }], balance, end);
     };
-    this.#ask("renew", [this.robots.held], renewed, end);
+    this.#send("renew", [this.robots.held], renewed, end);
   }
 
-  #noteContact(): void {
+  #recordContact(): void {
     const nowMs = this.#world.nowMs();
-    if (nowMs - this.pulseMs > 2 * RENEW_MS) this.wellSinceMs = nowMs;
-    this.pulseMs = nowMs;
+    if (nowMs - this.lastPollMs > 2 * RENEW_MS) this.healthySinceMs = nowMs;
+    this.lastPollMs = nowMs;
   }
 
-  /** Takes start requests, one after the other. */
+  /** Processes start jobs sequentially. */
   #work(): void {
     const idle = (): void => void this.#world.after(IDLE_MS, () => this.#work());
-    this.#ask(
+    this.#send(
       "take",
       [],
       (robot) => {
         if (robot === null) return idle();
-        this.#ensure(robot, (hadRoom) => {
-          const next = hadRoom ? () => this.#work() : idle;
-          this.#ask("settle", [robot, hadRoom], next, next);
+        this.#ensure(robot, (hadCapacity) => {
+          const next = hadCapacity ? () => this.#work() : idle;
+          this.#send("settle", [robot, hadCapacity], next, next);
         });
       },
       idle,
     );
   }
 
-  #ensure(robot: RobotId, settle: (hadRoom: boolean) => void): void {
-    const answer = this.robots.request(robot);
-    if (answer !== "start") return settle(answer !== "no-room");
-    const it = this.robots.of(robot);
+  #ensure(robot: RobotId, settle: (hadCapacity: boolean) => void): void {
+    const decision = this.robots.request(robot);
+    if (decision !== "start") return settle(decision !== "full");
+    const record = this.robots.recordOf(robot);
     const fail = (): void => {
-      this.robots.notStarted(it);
+      this.robots.notStarted(record);
       settle(true);
     };
     const start = (): void => {
-      this.robots.started(it, this.#process(robot));
+      this.robots.started(record, this.#process(robot));
       this.#changed();
       this.starts.push({ robot, atMs: this.#world.nowMs() });
       settle(true);
     };
-    // The second command stands for what a robot's process is given: its number and its share.
-    const acquired = (isOurs: boolean): void =>
-      isOurs ? this.#ask("holders", [[robot]], start, fail) : fail();
-    this.#ask("acquire", [robot], acquired, fail);
+    // The second command models the round trip that fetches the generation and the share.
+    const acquired = (hasLease: boolean): void =>
+      hasLease ? this.#send("holders", [[robot]], start, fail) : fail();
+    this.#send("acquire", [robot], acquired, fail);
   }
 
   #process(robot: RobotId): SimulatedProcess {
     const { nowMs, after, random } = this.#world;
-    const bornMs = nowMs();
-    let generations = true;
+    const spawnedAtMs = nowMs();
+    let isAlive = true;
     const exit = (): void => {
-      if (!generations) return;
-      generations = false;
+      if (!isAlive) return;
+      isAlive = false;
       this.#changed();
-      if (this.robots.exited(this.robots.of(robot), nowMs() - bornMs) === "failed")
-        this.#ask("giveUp", [robot], () => {});
+      if (this.robots.exited(this.robots.recordOf(robot), nowMs() - spawnedAtMs) === "failed")
+        this.#send("giveUp", [robot], () => {});
     };
     if (this.#plan.broken.includes(robot)) after(500 * random(), exit);
     return {
@@ -216,8 +220,10 @@ export class SimulatedHost implements SystemNode<HostMessage, Operation> {
     this.#changedMs = this.#world.nowMs();
   }
 
-  /** A command is sent once and settles in time; after a failure it is unknown whether Redis has run it. */
-  #ask<M extends Method>(
+  /**
+   * Sends a command once, with a timeout. After a timeout, Redis may or may not have executed it.
+   */
+  #send<M extends Method>(
     method: M,
     args: Rest<SimulatedRedis[M]>,
     settle: (result: ReturnType<SimulatedRedis[M]>) => void,

@@ -1,14 +1,13 @@
 /**
- * What hosts find in Redis, as the scripts of robots/redis and BullMQ keep it: leases that expire,
- * hosts that announce themselves, robots that were given up, and start requests. In memory: a restart
- * loses it all.
+ * In-memory model of the Redis data that hosts use: leases, heartbeats, failed robots and start
+ * jobs. A restart loses all of it.
  *
  * @module
  */
 import { LEASE_MS } from "../../../../../coordinator/run/host/leases.ts";
 import type { RobotId } from "../../../../../robots/engine/ids.ts";
 
-/** How long a request stays with a host that has died, as in coordinator/run/bullmq/start_queue.ts. */
+/** Job lock duration, matching coordinator/run/bullmq/start_queue.ts. */
 const LOCK_MS = 2000;
 
 interface Announcement {
@@ -16,13 +15,13 @@ interface Announcement {
   readonly beat: number;
 }
 
-/** Each method is a command; its first argument is who sends it. */
+/** Each method models one command and takes the sender as its first argument. */
 export class SimulatedRedis {
   readonly #nowMs: () => number;
   readonly #leases = new Map<RobotId, { readonly holder: string; readonly untilMs: number }>();
   readonly #hosts = new Map<string, Announcement>();
   readonly #failed = new Set<RobotId>();
-  /** Each robot whose start is requested, and until when a host works on that. */
+  /** Queued start jobs, mapped to the time at which their lock expires. */
   readonly #requests = new Map<RobotId, number>();
 
   constructor(nowMs: () => number) {
@@ -45,15 +44,15 @@ export class SimulatedRedis {
     if (this.#holder(robot) === holder) this.#leases.delete(robot);
   }
 
-  /** Who holds the lease of each robot that was not given up; `null` where it is free. */
+  /** Returns the lease holder of each non-failed robot, or `null` for a free lease. */
   holders(_host: string, robots: readonly RobotId[]): [RobotId, string | null][] {
     return robots
       .filter((robot) => !this.#failed.has(robot))
       .map((robot) => [robot, this.#holder(robot) ?? null]);
   }
 
-  announce(host: string, mine: Announcement): [string, Announcement][] {
-    this.#hosts.set(host, mine);
+  announce(host: string, announcement: Announcement): [string, Announcement][] {
+    this.#hosts.set(host, announcement);
     return [...this.#hosts];
   }
 
@@ -66,12 +65,12 @@ export class SimulatedRedis {
     this.release(holder, robot);
   }
 
-  /** A request that is waiting already is not repeated. */
+  /** Enqueues start jobs, skipping those already queued. */
   request(_host: string, robots: readonly RobotId[]): void {
     for (const robot of robots) if (!this.#requests.has(robot)) this.#requests.set(robot, 0);
   }
 
-  /** The next request that no host works on; `null` when there is none. */
+  /** Locks and returns the next unlocked job, or `null` if there is none. */
   take(): RobotId | null {
     for (const [robot, lockedUntilMs] of this.#requests) {
       if (lockedUntilMs > this.#nowMs()) continue;
@@ -81,10 +80,10 @@ export class SimulatedRedis {
     return null;
   }
 
-  /** A host has done with a request; without room it leaves it to others. */
-  settle(_host: string, robot: RobotId, hadRoom: boolean): void {
+  /** Completes a job, or requeues it if the host was full. */
+  settle(_host: string, robot: RobotId, hadCapacity: boolean): void {
     this.#requests.delete(robot);
-    if (!hadRoom) this.#requests.set(robot, 0);
+    if (!hadCapacity) this.#requests.set(robot, 0);
   }
 
   #hold(robot: RobotId, holder: string): void {

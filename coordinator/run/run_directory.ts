@@ -1,16 +1,17 @@
 /**
- * What a run leaves on disk: `<dir>/<run>/` with run.json, events.jsonl, report.html and the winner's secret.txt.
+ * A run's results directory, `<dir>/<run>/`, with run.json, events.jsonl, report.html and the
+ * winner's secret.txt.
  *
  * @module
  */
 import { createWriteStream, type WriteStream } from "node:fs";
 import { access, constants, mkdir, readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { makeDirectories } from "../../robots/storage/make_folders.ts";
-import { removeHalfWritten } from "../../robots/storage/write_atomically.ts";
+import { makeDirectories } from "../../robots/storage/make_directories.ts";
+import { removeTemporaryFiles } from "../../robots/storage/write_atomically.ts";
 import type { HearsayEvent } from "../../robots/runtime/events.ts";
 import { isRunName, type RunName } from "../../robots/redis/keys.ts";
-import { resultDirectory } from "../../robots/redis/result_folder.ts";
+import { resultDirectory } from "../../robots/redis/result_directory.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
 
 export class RunDirectory {
@@ -23,9 +24,9 @@ export class RunDirectory {
   }
 
   /**
-   * Makes the folder.
+   * Creates the directory.
    *
-   * @throws UserError when it cannot be written or belongs to an earlier run.
+   * @throws UserError if it is not writable or belongs to an earlier run.
    */
   async create(): Promise<void> {
     try {
@@ -35,17 +36,17 @@ export class RunDirectory {
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === "EEXIST") {
         throw new UserError(
-          `cannot start because the run name is in use: ${this.path} is there from an earlier run; say --again, choose another --run, or remove it`,
+          `cannot start: the run name is in use (${this.path} already exists); pass --again, choose another --run, or remove the directory`,
         );
       }
       throw notWritable(this.path, error);
     }
     this.#events = createWriteStream(join(this.path, "events.jsonl"));
-    // A full disk must not end the run: what matters is the winner's file.
+    // Failing to write the event log must not end the run. Only the winner's file is essential.
     this.#events.on("error", () => {});
   }
 
-  /** Takes the folder away again: the run never began. */
+  /** Removes the directory of a run that failed to start. */
   async discard(): Promise<void> {
     await this.close();
     if (!this.#created) return;
@@ -56,7 +57,7 @@ export class RunDirectory {
     this.#events?.write(`${JSON.stringify(event, bytesAsBase64)}\n`);
   }
 
-  /** Writes run.json: settings, and how it ended as far as known. */
+  /** Writes run.json with the settings and, once known, the outcome. */
   async record(content: unknown): Promise<void> {
     await writeFile(join(this.path, "run.json"), `${JSON.stringify(content, null, 2)}\n`);
   }
@@ -66,7 +67,10 @@ export class RunDirectory {
     await writeFile(join(this.path, "report.html"), page);
   }
 
-  /** Ends the log, and removes what robots that died while writing have left: no robot writes any more. */
+  /**
+   * Closes the event log and removes partial files left by crashed robots. Call it after all robots
+   * have stopped.
+   */
   async close(): Promise<void> {
     const events = this.#events;
     this.#events = undefined;
@@ -75,22 +79,22 @@ export class RunDirectory {
       events.end(() => done());
       events.once("error", () => done());
     });
-    await removeHalfWritten(join(this.path, "secret.txt")).catch(() => {});
+    await removeTemporaryFiles(join(this.path, "secret.txt")).catch(() => {});
   }
 }
 
 /**
- * Makes sure that `path` can be written when the winner comes to it.
+ * Checks in advance that the winner will be able to write `path`.
  *
- * @throws UserError when it cannot.
+ * @throws UserError if it is not writable.
  */
 export async function checkOutput(path: string): Promise<void> {
   try {
-    const there = await stat(path).catch(() => undefined);
-    if (there?.isDirectory()) throw new Error("it is a folder");
-    // A device would be replaced, and a pipe would keep the winner waiting.
-    if (there !== undefined && !there.isFile()) throw new Error("it is not a regular file");
-    if ((await stat(dirname(path))).isFile()) throw new Error("its folder is a file");
+    const existing = await stat(path).catch(() => undefined);
+    if (existing?.isDirectory()) throw new Error("is a directory");
+    // The atomic rename would replace a device, and a pipe would block the winner.
+    if (existing !== undefined && !existing.isFile()) throw new Error("not a regular file");
+    if ((await stat(dirname(path))).isFile()) throw new Error("the parent directory is a file");
     await access(dirname(path), constants.W_OK | constants.X_OK);
     await access(path, constants.W_OK).catch((error: NodeJS.ErrnoException) => {
       if (error.code !== "ENOENT") throw error;
@@ -100,33 +104,35 @@ export async function checkOutput(path: string): Promise<void> {
   }
 }
 
-/** What the last run of a name has left in its folder. */
+/** Run metadata read from run.json. */
 export interface RecordedRun {
   readonly run: RunName;
-  /** ISO 8601. */
+  /** Start time in ISO 8601 format. */
   readonly startedAt: string;
   readonly directory: string;
-  /** The Redis that it uses, for commands without --redis. */
+  /** The run's Redis URL, used by commands when `--redis` is not given. */
   readonly redis: string;
   readonly hasEnded: boolean;
 }
 
-/** The last run of this name whose run.json names a Redis. */
+/** Finds the most recent run with this name whose run.json contains a Redis URL. */
 export async function recordedRun(dir: string, run: RunName): Promise<RecordedRun | undefined> {
   const directories = await readdir(dir).catch((): string[] => []);
-  // Those of repeated runs have the time in their names, so the last one is the newest.
+  // Directories of repeated runs end in a timestamp, so the newest sorts last.
   const own = directories.filter((name) => name === run || name.startsWith(`${run}-`)).sort();
   for (const directory of own.reverse()) {
-    const recorded = await recordIn(join(dir, directory));
+    const recorded = await readRunRecord(join(dir, directory));
     if (recorded?.run === run) return recorded;
   }
   return undefined;
 }
 
-/** What began last in `dir`. */
+/** Finds the most recently started run in `dir`. */
 export async function newestRun(dir: string): Promise<RecordedRun | undefined> {
   const directories = await readdir(dir).catch((): string[] => []);
-  const runs = await Promise.all(directories.map((directory) => recordIn(join(dir, directory))));
+  const runs = await Promise.all(
+    directories.map((directory) => readRunRecord(join(dir, directory))),
+  );
   return runs
     .filter((run) => run !== undefined)
     .reduce<RecordedRun | undefined>(
@@ -135,8 +141,10 @@ export async function newestRun(dir: string): Promise<RecordedRun | undefined> {
     );
 }
 
-/** `undefined`: another program's folder, or a run that is just beginning. */
-export async function recordIn(directory: string): Promise<RecordedRun | undefined> {
+/**
+ * Reads run.json. Returns `undefined` for an unrelated directory or a run that is still starting.
+ */
+export async function readRunRecord(directory: string): Promise<RecordedRun | undefined> {
   try {
     const content = await readFile(join(directory, "run.json"), "utf8");
     const record = JSON.parse(content) as Record<string, unknown>;
@@ -155,15 +163,15 @@ function notWritable(path: string, error: unknown): UserError {
 
 const REASONS: Record<string, string> = {
   EACCES: "permission denied",
-  ENOENT: "its folder does not exist",
-  ENOTDIR: "a part of its path is not a folder",
+  ENOENT: "the parent directory does not exist",
+  ENOTDIR: "a path component is not a directory",
   EROFS: "the file system is read-only",
   ENOSPC: "the disk is full",
 };
 
 function bytesAsBase64(_: string, value: unknown): unknown {
   if (value instanceof Uint8Array) return Buffer.from(value).toString("base64");
-  // Buffers have turned themselves into this before the replacer sees them.
+  // `Buffer.toJSON` has already run by the time the replacer is called.
   const buffer = value as { type?: unknown; data?: unknown } | null;
   if (buffer?.type === "Buffer" && Array.isArray(buffer.data)) {
     return Buffer.from(buffer.data as number[]).toString("base64");

@@ -1,6 +1,6 @@
 /**
- * Goal: on a real terminal, a real run draws whole lines only and gives the cursor back.
- * Method: a pseudo terminal; what comes out of it goes through a small terminal of our own.
+ * Tests that the live view draws only complete lines and restores the cursor. A real run writes to
+ * a pseudoterminal, and its output is replayed in a terminal emulator.
  */
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -14,7 +14,7 @@ import {
   type PseudoTerminalOptions,
 } from "../../../support/pseudo_terminal.ts";
 import { freshRun } from "../../../support/redis.ts";
-import { Screen } from "../../../support/screen.ts";
+import { Screen } from "../../../../tools/screen.ts";
 
 const SHIM = join(import.meta.dirname, "../../../../bin/hearsay.mjs");
 const COLUMNS = 90;
@@ -27,13 +27,13 @@ function start(args: readonly string[], options: Partial<PseudoTerminalOptions> 
   return terminal;
 }
 
-/** What was seen: each picture of the live view, and the screen at the end. */
-function replay({ chunks }: PseudoTerminal): { pictures: string[][]; screen: Screen } {
+/** Replays the output and returns every frame and the final screen. */
+function replay({ chunks }: PseudoTerminal): { frames: string[][]; screen: Screen } {
   const screen = new Screen(COLUMNS, ROWS);
-  const pictures: string[][] = [];
-  screen.onUpdate = () => pictures.push(screen.lines);
+  const frames: string[][] = [];
+  screen.onUpdate = () => frames.push(screen.lines);
   for (const { text } of chunks) screen.write(text);
-  return { pictures, screen };
+  return { frames, screen };
 }
 
 const printed = ({ chunks }: PseudoTerminal): string => chunks.map(({ text }) => text).join("");
@@ -52,28 +52,28 @@ const LINES = [
 ];
 
 describe.skipIf(noPseudoTerminal())(`hearsay run on a terminal (${noPseudoTerminal()})`, () => {
-  test("draws whole lines in place, keeps logs out of them and ends with the result", async () => {
+  test("redraws complete lines in place, sends logs to a file and ends with the result", async () => {
     const run = freshRun();
     const dir = tempDirectory();
     const args = ["--robots", "5", "--quiet-ms", "500", "--kill-every-ms", "400", "--seed", "s"];
     const terminal = start([...onSharedRedis(run, dir), ...args, "--log-level", "debug"]);
     expect(await terminal.ended).toBe(0);
-    const { pictures, screen } = replay(terminal);
+    const { frames, screen } = replay(terminal);
 
-    expect(pictures.length).toBeGreaterThan(3);
-    const torn = pictures.flat().filter((line) => !LINES.some((known) => known.test(line)));
+    expect(frames.length).toBeGreaterThan(3);
+    const torn = frames.flat().filter((line) => !LINES.some((known) => known.test(line)));
     expect(torn).toEqual([]);
-    for (const picture of pictures) {
-      const drawn = picture.filter((line) => line.startsWith(" hearsay")).length;
-      // The first ones are notes about Redis.
+    for (const frame of frames) {
+      const drawn = frame.filter((line) => line.startsWith(" hearsay")).length;
+      // The first frames contain only setup messages.
       expect(drawn).toBeLessThanOrEqual(1);
     }
     expect(screen.unknown).toEqual([]);
     expect(screen.cursorVisible).toBe(true);
     expect(screen.cursor.column).toBe(0);
     const seen = [...screen.scrolledOff, ...screen.lines].join("\n");
-    expect(seen).toMatch(/✓ r\d has the secret, byte for byte/);
-    // One picture is left above the result.
+    expect(seen).toMatch(/✓ r\d reconstructed the secret/);
+    // Exactly one frame remains above the result.
     expect(seen.match(/^ hearsay {2}/gm)).toHaveLength(1);
 
     const log = readFileSync(join(dir, run, "log.jsonl"), "utf8")
@@ -83,7 +83,7 @@ describe.skipIf(noPseudoTerminal())(`hearsay run on a terminal (${noPseudoTermin
     expect(events).toEqual(expect.arrayContaining(["robot-spawned", "robot-started"]));
   });
 
-  test("gives the cursor back on Ctrl-C", async () => {
+  test("restores the cursor on Ctrl-C", async () => {
     const dir = tempDirectory();
     const run = freshRun();
     const terminal = start([...onSharedRedis(run, dir), "--robots", "2", "--quiet-ms", "60000"]);
@@ -94,11 +94,11 @@ describe.skipIf(noPseudoTerminal())(`hearsay run on a terminal (${noPseudoTermin
     const { screen } = replay(terminal);
     expect(screen.cursorVisible).toBe(true);
     const seen = [...screen.scrolledOff, ...screen.lines].join("\n");
-    expect(seen).toContain("it was interrupted by SIGINT");
+    expect(seen).toContain("interrupted by SIGINT");
     expect(seen).not.toContain("^C");
   });
 
-  test("draws nothing with --no-live, and logs to the terminal", async () => {
+  test("disables the live view and the log file with --no-live", async () => {
     const run = freshRun();
     const dir = tempDirectory();
     const args = ["--robots", "2", "--quiet-ms", "100", "--no-live"];

@@ -1,5 +1,5 @@
 /**
- * Leases: one holder at a time, by renewal only.
+ * Tests mutual exclusion, renewal and expiry of leases.
  *
  * @module
  */
@@ -26,7 +26,7 @@ async function fixture() {
   return { redis, keys, leases: new Leases(redis, keys) };
 }
 
-test("one of many who ask for a lease gets it, and gets it again when it asks again", async () => {
+test("grants a lease to exactly one of many callers, and to the same one on retry", async () => {
   const { leases } = await fixture();
   const hosts = Array.from({ length: 20 }, (_, i) => `host/${i}`);
   const got = await Promise.all(hosts.map((host) => leases.acquire(R1, host)));
@@ -35,7 +35,7 @@ test("one of many who ask for a lease gets it, and gets it again when it asks ag
   expect(again).toEqual(got);
 });
 
-test("a lease ends by itself, in time for another", async () => {
+test("lets another holder acquire a lease after it expires", async () => {
   const { leases, redis, keys } = await fixture();
   await leases.acquire(R1, "a");
   const restMs = await redis.pttl(keys.lease(R1));
@@ -46,7 +46,7 @@ test("a lease ends by itself, in time for another", async () => {
   await eventually(() => leases.acquire(R1, "b"));
 });
 
-test("renewing makes a lease last and takes back one that Redis has forgotten", async () => {
+test("renew() extends a lease and reacquires a missing one", async () => {
   const { leases, redis, keys } = await fixture();
   await leases.acquire(R1, "a");
   await redis.pexpire(keys.lease(R1), 500);
@@ -57,7 +57,7 @@ test("renewing makes a lease last and takes back one that Redis has forgotten", 
   }
 });
 
-test("renewing says which leases another holds, and leaves them to it", async () => {
+test("renew() reports leases held by others without taking them", async () => {
   const { leases } = await fixture();
   await leases.acquire(R1, "a");
   await leases.acquire(R2, "b");
@@ -71,7 +71,7 @@ test("renewing says which leases another holds, and leaves them to it", async ()
   );
 });
 
-test("releases its own lease only", async () => {
+test("release() only removes the caller's own lease", async () => {
   const { leases } = await fixture();
   await leases.acquire(R1, "a");
   await leases.release(R1, "b");
@@ -81,17 +81,17 @@ test("releases its own lease only", async () => {
   await leases.release(R1, "a");
 });
 
-test("asking about nobody asks nothing", async () => {
+test("returns empty results for an empty list of robots", async () => {
   const { leases } = await fixture();
   expect(await leases.renew(new Map())).toEqual([]);
   expect(await leases.holders([])).toEqual(new Map());
 });
 
-test("without a connection nobody is told that it lost a lease, or that one is free", async () => {
+test("rejects on a closed connection instead of reporting leases as lost or free", async () => {
   const { leases, redis } = await fixture();
   await leases.acquire(R1, "a");
   await close(redis);
   await expect(leases.acquire(R1, "a")).rejects.toThrow(Error);
   await expect(leases.holders([R1])).rejects.toThrow(Error);
-  expect(await leases.renew(new Map([[R1, "a"]])).catch(() => [])).toEqual([]);
+  await expect(leases.renew(new Map([[R1, "a"]]))).rejects.toThrow(Error);
 });

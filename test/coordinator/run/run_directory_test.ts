@@ -1,5 +1,5 @@
 /**
- * What a run leaves on disk.
+ * Tests a run's results directory.
  *
  * @module
  */
@@ -7,8 +7,8 @@ import { mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import type { RunName } from "../../../robots/redis/keys.ts";
-import { resultDirectory } from "../../../robots/redis/result_folder.ts";
-import { checkOutput, recordedRun, RunDirectory } from "../../../coordinator/run/output_folder.ts";
+import { resultDirectory } from "../../../robots/redis/result_directory.ts";
+import { checkOutput, recordedRun, RunDirectory } from "../../../coordinator/run/run_directory.ts";
 import { UserError } from "../../../robots/platform/user_error.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 
@@ -16,12 +16,12 @@ const RUN = "x" as RunName;
 
 async function events(directory: RunDirectory): Promise<unknown[]> {
   const lines = (await readFile(join(directory.path, "events.jsonl"), "utf8")).split("\n");
-  expect(lines.pop(), "the last line ends").toBe("");
+  expect(lines.pop(), "the file ends with a newline").toBe("");
   return lines.map((line) => JSON.parse(line) as unknown);
 }
 
-/** What `act` rejects with; must be meant for people. */
-async function complaint(act: Promise<unknown>): Promise<string> {
+/** Asserts that `act` rejects with a one-line UserError and returns its message. */
+async function errorMessage(act: Promise<unknown>): Promise<string> {
   const error = await act.then(
     () => undefined,
     (reason: unknown) => reason,
@@ -33,7 +33,7 @@ async function complaint(act: Promise<unknown>): Promise<string> {
   return message;
 }
 
-test("makes the folder, with its parents", async () => {
+test("creates the directory and its parents", async () => {
   const dir = join(tempDirectory(), "deep", "runs");
   const directory = new RunDirectory(dir, RUN);
   await directory.create();
@@ -42,7 +42,7 @@ test("makes the folder, with its parents", async () => {
   expect(await readdir(directory.path)).toEqual(["events.jsonl"]);
 });
 
-test("what a robot that died has left half-written goes with the run's end", async () => {
+test("close() removes partial files left by crashed robots", async () => {
   const directory = new RunDirectory(tempDirectory(), RUN);
   await directory.create();
   for (const name of [".secret.txt.r3.77.tmp", "secret.txt"]) {
@@ -52,7 +52,7 @@ test("what a robot that died has left half-written goes with the run's end", asy
   expect((await readdir(directory.path)).sort()).toEqual(["events.jsonl", "secret.txt"]);
 });
 
-test("every event becomes one line, in order, also the last before it is closed", async () => {
+test("writes one line per event and flushes all of them on close", async () => {
   const directory = new RunDirectory(tempDirectory(), RUN);
   await directory.create();
   const many = 20_000;
@@ -64,7 +64,7 @@ test("every event becomes one line, in order, also the last before it is closed"
   expect(logged[many - 1]).toEqual({ kind: "sent", robot: "r1", count: many, reason });
 });
 
-test("writes bytes as base64, from buffers and plain arrays", async () => {
+test("encodes Buffers and Uint8Arrays as base64", async () => {
   const directory = new RunDirectory(tempDirectory(), RUN);
   await directory.create();
   const violation = { knownValue: Buffer.from("one"), givenValue: Uint8Array.from([0, 255]) };
@@ -79,7 +79,7 @@ test("writes bytes as base64, from buffers and plain arrays", async () => {
   ]);
 });
 
-test("what is logged after it is closed is dropped, and closing again is no error", async () => {
+test("ignores log() and close() after closing", async () => {
   const directory = new RunDirectory(tempDirectory(), RUN);
   await directory.create();
   await directory.close();
@@ -88,35 +88,35 @@ test("what is logged after it is closed is dropped, and closing again is no erro
   expect(await events(directory)).toEqual([]);
 });
 
-test("closing settles also when the events cannot be written", async () => {
+test("close() resolves even if the event log cannot be written", async () => {
   const directory = new RunDirectory(tempDirectory(), RUN);
   const creating = directory.create();
   await creating;
-  // The file is opened in the background: without its folder that fails.
+  // The log is opened asynchronously, so removing the directory makes that fail.
   await rm(directory.path, { recursive: true });
   directory.log({ kind: "sent", robot: "r1" });
   await expect(directory.close()).resolves.toBeUndefined();
 });
 
-test("refuses the folder of an earlier run, and leaves it as it is", async () => {
+test("rejects an existing run directory without modifying it", async () => {
   const dir = tempDirectory();
   await mkdir(join(dir, RUN));
   await writeFile(join(dir, RUN, "secret.txt"), "precious");
-  expect(await complaint(new RunDirectory(dir, RUN).create())).toMatch(
-    /^cannot start because the run name is in use: .*\/x is there from an earlier run/,
+  expect(await errorMessage(new RunDirectory(dir, RUN).create())).toMatch(
+    /^cannot start: the run name is in use \(.*\/x already exists\)/,
   );
   expect(await readFile(join(dir, RUN, "secret.txt"), "utf8")).toBe("precious");
 });
 
-test("says why it cannot make the folder", async () => {
+test("reports why the directory cannot be created", async () => {
   const file = join(tempDirectory(), "file");
   await writeFile(file, "");
-  expect(await complaint(new RunDirectory(join(file, "runs"), RUN).create())).toBe(
-    `cannot write ${file}/runs/x: a part of its path is not a folder`,
+  expect(await errorMessage(new RunDirectory(join(file, "runs"), RUN).create())).toBe(
+    `cannot write ${file}/runs/x: a path component is not a directory`,
   );
 });
 
-test("a run that never began leaves nothing", async () => {
+test("discard() removes the directory", async () => {
   const dir = tempDirectory();
   const directory = new RunDirectory(dir, RUN);
   await directory.create();
@@ -125,14 +125,14 @@ test("a run that never began leaves nothing", async () => {
   expect(await readdir(dir)).toEqual([]);
 });
 
-test("results go where Redis says, but never out of the folder for results", () => {
+test("resultDirectory() ignores names that would escape the results directory", () => {
   expect(resultDirectory("/data", RUN, "x-2")).toBe("/data/x-2");
   for (const directory of ["..", "../y", "/etc", "a/b", "", undefined]) {
     expect(resultDirectory("/data", RUN, directory)).toBe("/data/x");
   }
 });
 
-test("the newest run of a name tells where its Redis is", async () => {
+test("recordedRun() returns the newest run with the given name", async () => {
   const dir = tempDirectory();
   for (const [name, run, port] of [
     ["x", "x", 1],
@@ -150,7 +150,7 @@ test("the newest run of a name tells where its Redis is", async () => {
   });
 });
 
-test("run.json tells other commands which Redis the run uses", async () => {
+test("recordedRun() reads the Redis URL from run.json and ignores invalid records", async () => {
   const dir = tempDirectory();
   const directory = new RunDirectory(dir, RUN);
   await directory.create();
@@ -171,18 +171,18 @@ test("run.json tells other commands which Redis the run uses", async () => {
   await directory.close();
 });
 
-test("an output file may be new or there already, but no folder and nowhere", async () => {
+test("checkOutput() accepts new and existing files, and rejects directories and missing parents", async () => {
   const dir = tempDirectory();
   await checkOutput(join(dir, "new.txt"));
   await writeFile(join(dir, "old.txt"), "old");
   await checkOutput(join(dir, "old.txt"));
   expect(await readFile(join(dir, "old.txt"), "utf8")).toBe("old");
   expect(await readdir(dir)).toEqual(["old.txt"]);
-  expect(await complaint(checkOutput(dir))).toBe(`cannot write ${dir}: it is a folder`);
-  expect(await complaint(checkOutput(join(dir, "no", "x")))).toBe(
-    `cannot write ${dir}/no/x: its folder does not exist`,
+  expect(await errorMessage(checkOutput(dir))).toBe(`cannot write ${dir}: is a directory`);
+  expect(await errorMessage(checkOutput(join(dir, "no", "x")))).toBe(
+    `cannot write ${dir}/no/x: the parent directory does not exist`,
   );
-  expect(await complaint(checkOutput(join(dir, "old.txt", "x")))).toMatch(
+  expect(await errorMessage(checkOutput(join(dir, "old.txt", "x")))).toMatch(
     /^cannot write .*\/old\.txt\/x: /,
   );
 });

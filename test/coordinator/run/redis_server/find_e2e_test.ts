@@ -17,10 +17,13 @@ import { UserError } from "../../../../robots/platform/user_error.ts";
 import { cacheDir, redisBinary, redisUrl, startRedis } from "../../../support/redis.ts";
 
 const NOWHERE = "redis://:hunter2@127.0.0.1:1";
-/** Has no program at all: no server, no apt-get, no docker. */
+/** An environment whose PATH has no Redis server, apt-get or docker. */
 const NO_PATH = { PATH: "/nonexistent" };
 
-/** Looks for a Redis, by default where there is none, and stops it when the test finishes. */
+/**
+ * Calls `findRedis`, by default with nothing available, and stops the server when the test
+ * finishes.
+ */
 async function find(options: Partial<FindOptions>): Promise<FoundRedis> {
   const directory = options.cacheDir ?? (await temporaryDirectory());
   const found = await findRedis({
@@ -40,7 +43,7 @@ async function temporaryDirectory(): Promise<string> {
   return directory;
 }
 
-/** A folder with a program `name` that runs the real server. */
+/** Creates a directory with a wrapper script `name` that runs the real server. */
 async function directoryWithServer(name: string): Promise<string> {
   const directory = await temporaryDirectory();
   const { path, libraryPath = "" } = redisBinary();
@@ -50,15 +53,15 @@ async function directoryWithServer(name: string): Promise<string> {
   return directory;
 }
 
-describe("findRedis with a named Redis", () => {
-  it("takes --redis before HEARSAY_REDIS before REDIS_URL", async () => {
+describe("findRedis with a configured URL", () => {
+  it("prefers --redis, then HEARSAY_REDIS, then REDIS_URL", async () => {
     const env = { ...NO_PATH, HEARSAY_REDIS: redisUrl, REDIS_URL: NOWHERE };
     expect(await find({ env })).toMatchObject({ url: redisUrl, private: false, warnings: [] });
     expect((await find({ env: { ...NO_PATH, REDIS_URL: redisUrl } })).url).toBe(redisUrl);
     await expect(find({ env, url: NOWHERE })).rejects.toThrow("connection refused");
   });
 
-  it("never falls back in silence", async () => {
+  it("fails instead of falling back when the URL is unreachable", async () => {
     const env = { PATH: await directoryWithServer("redis-server") };
     const error: unknown = await find({ env, url: NOWHERE }).catch((caught: unknown) => caught);
     expect(error).toBeInstanceOf(UserError);
@@ -67,37 +70,37 @@ describe("findRedis with a named Redis", () => {
     );
   });
 
-  it("shows no password", async () => {
+  it("omits the password from the displayed source", async () => {
     const { url, port } = await startRedis({ password: "hunter2" });
     const found = await find({ url });
     expect(found.url).toBe(url);
     expect(found.source).toMatch(new RegExp(`^Redis [\\d.]+ at redis://127.0.0.1:${port}$`));
   });
 
-  it("warns of a slow clock and of lost keys", async () => {
+  it("warns about a low hz setting and key eviction", async () => {
     const extraArgs = ["--hz", "10", "--maxmemory-policy", "allkeys-lru", "--maxmemory", "9mb"];
     const { url } = await startRedis({ extraArgs });
     const { warnings } = await find({ url });
     expect(warnings).toEqual([
-      `Redis at ${url} runs with hz 10: BullMQ's ticks will be late below periods of 100 ms (1/hz); set \`CONFIG SET hz 100\` or use --ticks timer`,
-      `Redis at ${url} will throw keys away when its 9437184 bytes are full (maxmemory-policy allkeys-lru); set \`CONFIG SET maxmemory-policy noeviction\``,
+      `Redis at ${url} runs with hz 10: BullMQ ticks will be late at intervals below 100 ms (1/hz); run \`CONFIG SET hz 100\` or use --ticks timer`,
+      `Redis at ${url} will evict keys when it reaches its limit of 9437184 bytes (maxmemory-policy allkeys-lru); run \`CONFIG SET maxmemory-policy noeviction\``,
     ]);
   });
 
-  it("leaves it running", async () => {
+  it("stop() leaves an external server running", async () => {
     const { url } = await startRedis();
     await (await find({ url })).stop();
     expect((await find({ url })).url).toBe(url);
   });
 });
 
-describe("findRedis with one on this machine", () => {
-  it("uses it", async () => {
+describe("findRedis with a running local server", () => {
+  it("uses the local server", async () => {
     const { url } = await startRedis();
     expect(await find({ localUrl: url })).toMatchObject({ url, private: false });
   });
 
-  it("leaves it alone with HEARSAY_REDIS_PRIVATE=1", async () => {
+  it("skips the local server with HEARSAY_REDIS_PRIVATE=1", async () => {
     const { url } = await startRedis();
     const env = { PATH: await directoryWithServer("redis-server"), HEARSAY_REDIS_PRIVATE: "1" };
     const found = await find({ localUrl: url, env });
@@ -105,7 +108,7 @@ describe("findRedis with one on this machine", () => {
     expect(found.url).not.toBe(url);
   });
 
-  it("goes on when it asks for a password", async () => {
+  it("starts a private server when the local one requires a password", async () => {
     const { port } = await startRedis({ password: "hunter2" });
     const env = { PATH: await directoryWithServer("redis-server") };
     const found = await find({ localUrl: `redis://127.0.0.1:${port}`, env });
@@ -113,8 +116,8 @@ describe("findRedis with one on this machine", () => {
   });
 });
 
-describe("findRedis with none running", () => {
-  it.each(["redis-server", "valkey-server"])("starts a %s of PATH", async (name) => {
+describe("findRedis without a running server", () => {
+  it.each(["redis-server", "valkey-server"])("starts %s from PATH", async (name) => {
     const directory = await directoryWithServer(name);
     const found = await find({ env: { PATH: `/nonexistent:${directory}` } });
     const { port } = new URL(found.url);
@@ -134,12 +137,12 @@ describe("findRedis with none running", () => {
     expect(redisOnPath({ PATH: `${redis}:${valkey}` })?.path).toBe(join(valkey, "valkey-server"));
   });
 
-  it.skipIf(cachedRedis(cacheDir) === undefined)("starts the unpacked one", async () => {
+  it.skipIf(cachedRedis(cacheDir) === undefined)("starts the cached server", async () => {
     const { source } = await find({ cacheDir });
     expect(source).toMatch(/^private Redis .* \(unpacked from the distribution's packages\)$/);
   });
 
-  it("says in one line what it tried and what to do", async () => {
+  it("lists every attempt and installation advice in a one-line error", async () => {
     const directory = await temporaryDirectory();
     await mkdir(join(directory, "redis/usr/bin"), { recursive: true });
     const broken = join(directory, "redis/usr/bin/redis-server");
@@ -155,8 +158,8 @@ describe("findRedis with none running", () => {
       "127.0.0.1:6379: cannot reach Redis at redis://127.0.0.1:1: connection refused",
       "PATH: none",
       ".cache/redis: cannot start a private Redis: cannot open shared object file",
-      "packages: no apt-get here",
-      /docker: no (docker here|docker-compose.yml)/,
+      "packages: apt-get not found",
+      /docker: (docker|docker-compose.yml) not found/,
     ]) {
       expect(message).toMatch(reason);
     }
@@ -167,7 +170,7 @@ describe("findRedis with none running", () => {
     ["linux", "apt-get", "sudo apt-get install redis-server"],
     ["linux", "dnf", "sudo dnf install valkey"],
     ["linux", "apk", "sudo apk add valkey"],
-  ] as const)("advises %s with %s", async (platform, manager, command) => {
+  ] as const)("suggests the install command on %s with %s", async (platform, manager, command) => {
     const directory = await temporaryDirectory();
     await writeFile(join(directory, manager), "");
     await chmod(join(directory, manager), 0o755);
@@ -176,9 +179,9 @@ describe("findRedis with none running", () => {
 });
 
 describe("unpackRedis", () => {
-  it("gives a server that runs, also to two who ask at once, and replaces a broken one", async (context) => {
-    if (!hasApt()) context.skip("needs apt-get, and this is no Debian");
-    if (!(await reaches("deb.debian.org", 80))) context.skip("needs Debian's archive");
+  it("replaces a broken cached server with a working one, even when called concurrently", async (context) => {
+    if (!hasApt()) context.skip("requires apt-get");
+    if (!(await reaches("deb.debian.org", 80))) context.skip("requires access to deb.debian.org");
     const directory = await temporaryDirectory();
     await mkdir(join(directory, "redis/usr/bin"), { recursive: true });
     await writeFile(join(directory, "redis/usr/bin/redis-server"), "half a server", {
@@ -197,8 +200,8 @@ describe("unpackRedis", () => {
     expect(await readdir(directory)).toEqual(["redis"]);
   });
 
-  it("leaves nothing half-done when the archive cannot be reached", async (context) => {
-    if (!hasApt()) context.skip("needs apt-get, and this is no Debian");
+  it("leaves no partial download when the repository is unreachable", async (context) => {
+    if (!hasApt()) context.skip("requires apt-get");
     const directory = await temporaryDirectory();
     const proxy = "http://127.0.0.1:1";
     const env = { ...process.env, http_proxy: proxy, https_proxy: proxy };

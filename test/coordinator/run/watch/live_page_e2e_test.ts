@@ -1,6 +1,4 @@
-/**
- * Goal: whoever looks at a run that goes on is told when there is nothing to see, and why.
- */
+/** Tests the live page's status messages, reconnection and controls in a browser. */
 import { expect, it } from "vitest";
 
 import { LiveFeed } from "../../../../coordinator/ui/web/live_feed.ts";
@@ -15,7 +13,7 @@ function noFacts(): { endS: number; services: []; faults: [] } {
   return { endS: 0, services: [], faults: [] };
 }
 
-it("says when nobody has begun, when nobody reports any more, and when the server is gone", async () => {
+it("shows the waiting, live, stale and disconnected states", async () => {
   const feed = new LiveFeed();
   const startedAtMs = monotonicNowMs();
   const live = new LiveRun({ feed, title: "a mesh", names: [], startedAtMs, facts: noFacts });
@@ -24,39 +22,39 @@ it("says when nobody has begun, when nobody reports any more, and when the serve
   try {
     const { page, errors } = await openWatched(browser);
     await page.goto(server.url);
-    const says = (selector: string, text: string): Promise<unknown> =>
+    const waitForText = (selector: string, text: string): Promise<unknown> =>
       eventually(async () => (await page.textContent(selector)) === text);
-    await says("#rings", "Nobody has been heard of yet");
+    await waitForText("#rings", "No robots have reported yet");
     await page.click("#rings canvas");
-    await says("#status", "Waiting for somebody to begin…");
-    live.heard({ kind: "started", robot: "a", atMs: monotonicNowMs() });
-    await says("#status", "Live");
-    await says("#rings", "1 of 1 are up");
-    await says("#status", "Nobody reports: what is here may be old.");
+    await waitForText("#status", "Waiting for the first robot…");
+    live.onEvent({ kind: "started", robot: "a", atMs: monotonicNowMs() });
+    await waitForText("#status", "Live");
+    await waitForText("#rings", "1 of 1 are up");
+    await waitForText("#status", "No recent reports. This view may be stale.");
     expect(errors).toEqual([]);
     await server.close();
-    await says("#status", "Disconnected: nothing new comes. Trying again…");
+    await waitForText("#status", "Disconnected. Reconnecting…");
   } finally {
     live.end("over");
     await browser.close();
   }
 });
 
-/** How far a run has come that began so long ago. */
+/** Age of the simulated run. */
 const LONG_MS = 250_000;
 
-/** More than are kept. */
+/** More messages than the server retains. */
 const MANY = 200_000;
 
-it("stays at the present when the server forgets, and when it begins anew", async () => {
+it("keeps following the live position when the server trims its history or restarts", async () => {
   const startedAtMs = monotonicNowMs() - LONG_MS;
-  const begin = async (port: number): Promise<{ live: LiveRun; server: PageServer }> => {
+  const start = async (port: number): Promise<{ live: LiveRun; server: PageServer }> => {
     const feed = new LiveFeed();
     const live = new LiveRun({ feed, title: "a run", names: ["a"], startedAtMs, facts: noFacts });
     const server = await serveRun({ live, feed, shows: {}, port, host: "127.0.0.1" });
     return { live, server };
   };
-  const first = await begin(0);
+  const first = await start(0);
   const browser = await startChromium();
   try {
     const { page } = await openWatched(browser);
@@ -71,10 +69,10 @@ it("stays at the present when the server forgets, and when it begins anew", asyn
     const passages = messageIds.map(() => ({ peer: 1, agoMs: 0, hasUpdate: false }));
     const atMs = monotonicNowMs();
     const sent = { kind: "sent" as const, robot: "a", atMs, messageIds, passages, peers: ["b"] };
-    first.live.heard({ kind: "started", robot: "a", atMs });
-    first.live.heard({ ...sent, count: MANY });
+    first.live.onEvent({ kind: "started", robot: "a", atMs });
+    first.live.onEvent({ ...sent, count: MANY });
     const rings = (): Promise<string | null> => page.textContent("#rings");
-    await eventually(async () => /before 2\d\d s is forgotten$/.test((await rings())!));
+    await eventually(async () => /before 2\d\d s was discarded$/.test((await rings())!));
     expect(await rings()).toContain("1 of 1 are up");
     await page.keyboard.press("Home");
     expect(await now()).toBeGreaterThan(249);
@@ -82,13 +80,13 @@ it("stays at the present when the server forgets, and when it begins anew", asyn
 
     await first.server.close();
     await eventually(async () => (await page.textContent("#status"))!.startsWith("Disconnected"));
-    const { server, live } = await begin(Number(new URL(first.server.url).port));
+    const { server, live } = await start(Number(new URL(first.server.url).port));
     await eventually(async () => !(await page.textContent("#status"))!.startsWith("Disconnected"));
     await eventually(async () => {
       const behind = "axis.getAttribute('aria-valuemax') - axis.getAttribute('aria-valuenow')";
       return ((await page.evaluate(behind)) as number) < 1;
     });
-    expect(await rings()).not.toContain("forgotten");
+    expect(await rings()).not.toContain("discarded");
     expect(await page.evaluate("lowest")).toBeGreaterThan(249);
     live.end("over");
     await server.close();
@@ -98,7 +96,7 @@ it("stays at the present when the server forgets, and when it begins anew", asyn
   }
 });
 
-it("hangs up while nobody sees it, and says when it is refused", async () => {
+it("disconnects while the tab is hidden and reports a rejected connection", async () => {
   const feed = new LiveFeed();
   const startedAtMs = monotonicNowMs();
   const live = new LiveRun({ feed, title: "a run", names: ["a"], startedAtMs, facts: noFacts });
@@ -110,17 +108,17 @@ it("hangs up while nobody sees it, and says when it is refused", async () => {
     const { page } = await openWatched(browser);
     await page.goto(server.url.replace("0.0.0.0", "127.0.0.1"));
     await eventually(() => feed.listeners === 1);
-    const turn = (hidden: boolean): Promise<unknown> =>
+    const setHidden = (hidden: boolean): Promise<unknown> =>
       page.evaluate(
         `Object.defineProperty(document, "hidden", { value: ${hidden}, configurable: true }); document.dispatchEvent(new Event("visibilitychange"))`,
       );
-    await turn(true);
+    await setHidden(true);
     await eventually(() => feed.listeners === 0);
-    await turn(false);
+    await setHidden(false);
     await eventually(() => feed.listeners === 1);
     await server.close();
     const next = await serve(Number(new URL(server.url).port));
-    const refused = "The server refuses this page: open the address that it prints now.";
+    const refused = "The server rejected the connection. Open the URL that it printed at startup.";
     await eventually(async () => (await page.textContent("#status")) === refused);
     expect(feed.listeners).toBe(0);
     await next.close();
@@ -130,27 +128,27 @@ it("hangs up while nobody sees it, and says when it is refused", async () => {
   }
 });
 
-it("takes a double click for one, and gives up what is not answered", async () => {
+it("sends one command for a double click and times out an unanswered command", async () => {
   const feed = new LiveFeed();
   const startedAtMs = monotonicNowMs();
   const live = new LiveRun({ feed, title: "a run", names: ["a"], startedAtMs, facts: noFacts });
-  const orders: unknown[] = [];
-  const obey = (order: unknown): Promise<void> => {
-    orders.push(order);
-    return orders.length === 1 ? Promise.resolve() : new Promise(() => {});
+  const commands: unknown[] = [];
+  const execute = (command: unknown): Promise<void> => {
+    commands.push(command);
+    return commands.length === 1 ? Promise.resolve() : new Promise(() => {});
   };
-  const server = await serveRun({ live, feed, shows: {}, port: 0, host: "127.0.0.1", obey });
+  const server = await serveRun({ live, feed, shows: {}, port: 0, host: "127.0.0.1", execute });
   const browser = await startChromium();
   try {
     const { page } = await openWatched(browser);
     await page.goto(server.url);
     await eventually(async () => (await page.textContent("#title")) === "a run");
     await page.evaluate("cut.click(); cut.click()");
-    await eventually(() => orders.length > 0);
+    await eventually(() => commands.length > 0);
     await page.click("#kill");
-    const refusal = "The server does not answer.";
-    await eventually(async () => (await page.textContent("#refusal")) === refusal);
-    expect(orders).toEqual([{ kind: "cut" }, { kind: "kill", robot: "a" }]);
+    const timeoutMessage = "The server is not responding.";
+    await eventually(async () => (await page.textContent("#command-error")) === timeoutMessage);
+    expect(commands).toEqual([{ kind: "cut" }, { kind: "kill", robot: "a" }]);
   } finally {
     live.end("over");
     await browser.close();

@@ -1,5 +1,5 @@
 /**
- * A host with real robots: it restarts the dead after their time, and leaves what another host runs.
+ * Tests a host's restarts and lease handling with real robot processes.
  *
  * @module
  */
@@ -28,7 +28,7 @@ async function fixture() {
   return { host, store, leases, isIn };
 }
 
-test("a killed robot stays down for its time, under its lease, or until it is resumed", async () => {
+test("keeps a killed robot's lease during its downtime and restarts it on resume", async () => {
   const { host, leases, isIn } = await fixture();
   expect(host.execute({ command: "kill", robot: r1, forMs: LONG_MS })).toBe(true);
   await eventually(isIn(r1, "restarting", 1));
@@ -42,7 +42,7 @@ test("a killed robot stays down for its time, under its lease, or until it is re
   expect([...(await leases.holders([r1, r2])).values()]).toEqual([undefined, undefined]);
 });
 
-test("robots whose leases another host holds end here and are not restarted", async () => {
+test("stops robots without restarting them when another host takes their leases", async () => {
   const { host, store, leases } = await fixture();
   host.execute({ command: "kill", robot: r1, forMs: LONG_MS });
   await eventually(() => host.robots.length === 1);

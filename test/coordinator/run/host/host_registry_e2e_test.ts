@@ -1,5 +1,5 @@
 /**
- * Which hosts live: whoever's counter moves, by one's own clock.
+ * Tests host failure detection by heartbeat counters.
  *
  * @module
  */
@@ -24,12 +24,12 @@ async function fixture(...hosts: string[]) {
   };
 }
 
-/** The hosts that live, as seen by one that announces itself. */
-async function living(registry: HostRegistry, nowMs: number): Promise<string[]> {
+/** Sends a heartbeat and returns the IDs of the live hosts. */
+async function liveHosts(registry: HostRegistry, nowMs: number): Promise<string[]> {
   return (await registry.announce(nowMs)).map(({ id }) => id).sort();
 }
 
-test("whoever announces itself finds itself, with its capacity, and those before it", async () => {
+test("announce() returns this host and previously registered hosts with their capacities", async () => {
   const { registries } = await fixture("a/1", "b/2");
   expect(await registries[0]!.announce(0)).toEqual([{ id: "a/1", capacity: 10 }]);
   const both = await registries[1]!.announce(0);
@@ -37,45 +37,45 @@ test("whoever announces itself finds itself, with its capacity, and those before
   expect(both).toContainEqual({ id: "b/2", capacity: 20 });
 });
 
-test("a host that stands still for a lease's time is dead, and lives when it moves again", async () => {
+test("drops a host after one lease period without a heartbeat and re-adds it on the next", async () => {
   const { registries } = await fixture("a/1", "b/2");
   const [a, b] = registries as [HostRegistry, HostRegistry];
   await b.announce(0);
-  expect(await living(a, 1000)).toEqual(["a/1", "b/2"]);
-  expect(await living(a, 1000 + LEASE_MS - 1)).toEqual(["a/1", "b/2"]);
-  expect(await living(a, 1000 + LEASE_MS)).toEqual(["a/1"]);
+  expect(await liveHosts(a, 1000)).toEqual(["a/1", "b/2"]);
+  expect(await liveHosts(a, 1000 + LEASE_MS - 1)).toEqual(["a/1", "b/2"]);
+  expect(await liveHosts(a, 1000 + LEASE_MS)).toEqual(["a/1"]);
   await b.announce(0);
-  expect(await living(a, 1000 + LEASE_MS)).toEqual(["a/1", "b/2"]);
+  expect(await liveHosts(a, 1000 + LEASE_MS)).toEqual(["a/1", "b/2"]);
 });
 
-test("compares no clocks: a host whose clock is far off lives by its counter", async () => {
+test("keeps a host alive regardless of its clock skew", async () => {
   const { registries } = await fixture("a/1", "b/2");
   const [a, b] = registries as [HostRegistry, HostRegistry];
   for (let beat = 0; beat < 5; beat++) {
     await b.announce(1e12 - beat * LEASE_MS);
-    expect(await living(a, beat * LEASE_MS)).toEqual(["a/1", "b/2"]);
+    expect(await liveHosts(a, beat * LEASE_MS)).toEqual(["a/1", "b/2"]);
   }
 });
 
-test("a host that withdraws is gone at once, and may come back", async () => {
+test("removes a deregistered host immediately and lets it rejoin", async () => {
   const { registries } = await fixture("a/1", "b/2");
   const [a, b] = registries as [HostRegistry, HostRegistry];
   await b.announce(0);
-  await b.withdraw();
-  expect(await living(a, 0)).toEqual(["a/1"]);
+  await b.deregister();
+  expect(await liveHosts(a, 0)).toEqual(["a/1"]);
   await b.announce(0);
-  expect(await living(a, 0)).toEqual(["a/1", "b/2"]);
+  expect(await liveHosts(a, 0)).toEqual(["a/1", "b/2"]);
 });
 
-test("announces itself again after Redis has lost its memory", async () => {
+test("re-registers after Redis loses its data", async () => {
   const { redis, keys, registries } = await fixture("a/1");
-  await living(registries[0]!, 0);
+  await liveHosts(registries[0]!, 0);
   await redis.del(keys.hosts);
-  expect(await living(registries[0]!, 1)).toEqual(["a/1"]);
+  expect(await liveHosts(registries[0]!, 1)).toEqual(["a/1"]);
   expect(await redis.hkeys(keys.hosts)).toEqual(["a/1"]);
 });
 
-test("a host alone without a connection gets an error, not an empty world", async () => {
+test("announce() rejects on a closed connection instead of returning no hosts", async () => {
   const { redis, registries } = await fixture("a/1");
   await close(redis);
   await expect(registries[0]!.announce(0)).rejects.toThrow(Error);

@@ -1,5 +1,5 @@
 /**
- * Processes that stand still, and who wakes them.
+ * Tests pausing and resuming processes.
  *
  * @module
  */
@@ -19,7 +19,7 @@ function start(code: string) {
   return { child, pid: child.pid! };
 }
 
-/** The letter of a process's state; "" when it is gone. */
+/** Returns a process's state letter from /proc, or "" if it has exited. */
 async function stateOf(pid: number): Promise<string> {
   const stat = await readFile(`/proc/${pid}/stat`, "utf8").catch(() => "");
   return /\) (.) /.exec(stat)?.[1] ?? "";
@@ -27,28 +27,31 @@ async function stateOf(pid: number): Promise<string> {
 
 const isStopped = async (pid: number): Promise<boolean> => (await stateOf(pid)) === "T";
 
-test.runIf(linux)("a process stands still until it is told to go on", async () => {
+test.runIf(linux)("pauses a process until the returned function is called", async () => {
   const { pid } = start("setInterval(() => {}, 1000);");
-  const goOn = pauseUntilClosed(pid);
+  const resume = pauseUntilClosed(pid);
   await eventually(() => isStopped(pid));
-  goOn();
-  goOn();
+  resume();
+  resume();
   await eventually(async () => !(await isStopped(pid)));
   expect(await stateOf(pid)).not.toBe("");
 });
 
-test.runIf(linux)("a pause that is over before it began stops nobody", async () => {
-  const { pid } = start("setInterval(() => {}, 1000);");
-  pauseUntilClosed(pid)();
-  // A second one shows that there was time for the first.
-  const goOn = pauseUntilClosed(pid);
-  await eventually(() => isStopped(pid));
-  goOn();
-  await eventually(async () => !(await isStopped(pid)));
-  expect(await stateOf(pid)).not.toBe("");
-});
+test.runIf(linux)(
+  "does not leave a process stopped when the pause is canceled immediately",
+  async () => {
+    const { pid } = start("setInterval(() => {}, 1000);");
+    pauseUntilClosed(pid)();
+    // Completing a second pause proves that the first had time to take effect.
+    const resume = pauseUntilClosed(pid);
+    await eventually(() => isStopped(pid));
+    resume();
+    await eventually(async () => !(await isStopped(pid)));
+    expect(await stateOf(pid)).not.toBe("");
+  },
+);
 
-test.runIf(linux)("a process goes on when the one that stopped it is killed", async () => {
+test.runIf(linux)("resumes a process when the process that paused it is killed", async () => {
   const victim = start("setInterval(() => {}, 1000);");
   const stopper = start(
     `import { pauseUntilClosed } from ${JSON.stringify(PAUSE)};
@@ -61,7 +64,7 @@ test.runIf(linux)("a process goes on when the one that stopped it is killed", as
   expect(await stateOf(victim.pid)).not.toBe("");
 });
 
-test.runIf(linux)("a process that stops itself goes on by itself", async () => {
+test.runIf(linux)("pauseSelf() resumes the process after the given time", async () => {
   const { pid } = start(
     `import { pauseSelf } from ${JSON.stringify(PAUSE)};
      pauseSelf(300);

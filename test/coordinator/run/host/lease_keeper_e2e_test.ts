@@ -1,5 +1,5 @@
 /**
- * What hosts and standalone robots rely on: their leases last, a lost one is noticed, commands arrive once.
+ * Tests lease renewal, lease loss and command dispatch in LeaseKeeper.
  *
  * @module
  */
@@ -24,14 +24,14 @@ async function fixture(timeoutMs = 60_000) {
     logger: makeLogger("silent"),
     robots: () => [r1, r2].filter((robot) => !lost.includes(robot)),
     execute: ({ command, robot }) => commands.push(`${command} ${robot}`),
-    lost: (robot) => lost.push(robot),
-    overdue: () => (isOverdue = true),
+    onLeaseLost: (robot) => lost.push(robot),
+    onOverdue: () => (isOverdue = true),
   });
   onTestFinished(() => keeper.close());
   return { store, leases, keeper, lost, commands, isOverdue: () => isOverdue };
 }
 
-test("renews leases until another process holds one", async () => {
+test("renews leases and reports one that another process has taken", async () => {
   const { store, leases, keeper, lost } = await fixture();
   await leases.acquire(r1, "here/1");
   await store.redis.pexpire(store.keys.lease(r1), LEASE_MS / 2);
@@ -44,18 +44,18 @@ test("renews leases until another process holds one", async () => {
   expect((await leases.holders([r1])).get(r1)).toBe("here/1");
 });
 
-test("passes on each command that is sent after it began, once", async () => {
+test("dispatches each command sent after the first refresh exactly once", async () => {
   const { store, keeper, commands } = await fixture();
   await sendControl(store.redis, store.keys, { command: "kill", robot: r1 });
-  await keeper.keep();
+  await keeper.refresh();
   await sendControl(store.redis, store.keys, { command: "pause", robot: r1 });
   await sendControl(store.redis, store.keys, { command: "resume", robot: r2 });
-  await keeper.keep();
-  await keeper.keep();
+  await keeper.refresh();
+  await keeper.refresh();
   expect(commands).toEqual([`pause ${r1}`, `resume ${r2}`]);
 });
 
-test("says that a run is overdue, also while Redis is away", async () => {
+test("calls onOverdue even while Redis is unavailable", async () => {
   const { store, keeper, isOverdue } = await fixture(-60_000);
   store.redis.disconnect();
   keeper.start();

@@ -1,12 +1,12 @@
 /**
- * What a run begins with: its configuration, its places and their shares. Pure but for hashing.
+ * Builds a run's configuration and splits the secret into shares. Performs no I/O.
  *
  * @module
  */
 import type { RobotId } from "../../robots/engine/ids.ts";
 import { seededRandom } from "../../robots/engine/random.ts";
 import { encodeUpdate } from "../../robots/secret/codec.ts";
-import { deal } from "../../robots/secret/deal.ts";
+import { distributeShares } from "../../robots/secret/distribute.ts";
 import { splitChunks, splitWords, WORDS_MAX } from "../../robots/secret/split.ts";
 import { robotName } from "../../robots/engine/ids.ts";
 import type { RunConfig } from "../../robots/redis/run_config.ts";
@@ -15,33 +15,33 @@ import { UserError } from "../../robots/platform/user_error.ts";
 import { VERSION } from "../../robots/platform/version.ts";
 import { sha256 } from "../../robots/storage/write_atomically.ts";
 
-export function cutSecret({ secret, chunkBytes }: RunOptions): Uint8Array[] {
+export function splitSecret({ secret, chunkBytes }: RunOptions): Uint8Array[] {
   return chunkBytes === undefined ? splitWords(secret) : splitChunks(secret, chunkBytes);
 }
 
-/** Deals `words` to the places of a run; each share is encoded as in Redis. */
-export function dealSecret(
+/** Distributes `words` among the run's slots and encodes each share for storage in Redis. */
+export function createShares(
   words: readonly Uint8Array[],
   { robots, copies, seed }: RunConfig,
 ): Map<RobotId, Uint8Array> {
-  const hands = deal(words.length, robots, copies, seededRandom(`${seed}:deal`));
+  const assignments = distributeShares(words.length, robots, copies, seededRandom(`${seed}:deal`));
   return new Map(
-    hands.map((hand, i) => {
-      const share = hand.map((index) => ({ index, value: words[index]! }));
+    assignments.map((indexes, i) => {
+      const share = indexes.map((index) => ({ index, value: words[index]! }));
       return [robotName(i), encodeUpdate(share)];
     }),
   );
 }
 
 /**
- * What every process of the run will agree on.
+ * Builds the configuration shared by all processes of the run.
  *
- * @throws UserError when the secret has too many words.
+ * @throws UserError if the secret has too many words.
  */
-export function configOf(options: RunOptions, wordCount: number): RunConfig {
+export function createRunConfig(options: RunOptions, wordCount: number): RunConfig {
   if (wordCount > WORDS_MAX) {
     throw new UserError(
-      `cannot deal a secret of ${wordCount} words: there may be at most ${WORDS_MAX}; give --chunk-bytes to cut it into larger pieces`,
+      `the secret must have at most ${WORDS_MAX} words, got ${wordCount}; use --chunk-bytes to split it into larger pieces`,
       2,
     );
   }

@@ -34,15 +34,15 @@ async function temporaryDirectory(): Promise<string> {
   return directory;
 }
 
-/** The server's folder, which the guard's command line names, too. */
+/** Returns the server's working directory, which also appears in the guard's command line. */
 async function directoryOf(redis: Redis): Promise<string> {
   const [, directory] = await redis.config("GET", "dir");
   expect(directory).toContain("hearsay-redis-");
   return directory!;
 }
 
-/** The processes whose command line names `text`. */
-function processesNaming(text: string): string[] {
+/** Lists the processes whose command line contains `text`. */
+function processesMatching(text: string): string[] {
   const all = execFileSync("ps", ["-eo", "pid,args"], { encoding: "utf8" });
   return all.split("\n").filter((line) => line.includes(text));
 }
@@ -57,7 +57,7 @@ function isAlive(pid: number): boolean {
 }
 
 describe("startPrivateServer", () => {
-  it("starts a server that is ours alone", async () => {
+  it("starts a loopback-only server without persistence", async () => {
     const { url, port, pid, info } = await startRedis();
     expect(url).toBe(`redis://127.0.0.1:${port}`);
     expect(info).toMatchObject({ hz: 100, maxmemoryPolicy: "noeviction", pid });
@@ -69,14 +69,14 @@ describe("startPrivateServer", () => {
     expect(setting("appendonly")).toBe("no");
   });
 
-  it("keeps servers apart", async () => {
+  it("gives concurrent servers separate ports and data", async () => {
     const [one, two] = await Promise.all([startRedis(), startRedis()]);
     expect(one.port).not.toBe(two.port);
     await (await client(one.url)).set("key", "one");
     expect(await (await client(two.url)).get("key")).toBeNull();
   });
 
-  it("refuses a port that is taken, in one line", async () => {
+  it("fails with a one-line error when the port is in use", async () => {
     const taken = createServer();
     await new Promise<void>((resolve) => {
       taken.listen(0, "127.0.0.1", resolve);
@@ -85,17 +85,17 @@ describe("startPrivateServer", () => {
     const { port } = taken.address() as AddressInfo;
     const start = startPrivateServer(redisBinary(), { port });
     await expect(start).rejects.toThrow(
-      new UserError(`cannot start a private Redis: port ${port} is taken`),
+      new UserError(`cannot start a private Redis: port ${port} is in use`),
     );
   });
 
-  it("does not take another Redis on its port for its own", async () => {
+  it("does not mistake another Redis on the port for its own", async () => {
     const { port } = await startRedis();
     const start = startPrivateServer(redisBinary(), { port });
-    await expect(start).rejects.toThrow(`port ${port} is taken`);
+    await expect(start).rejects.toThrow(`port ${port} is in use`);
   });
 
-  it("tries another port when an ephemeral one is snatched away", async () => {
+  it("retries with another port when an ephemeral port is taken", async () => {
     const binary = redisBinary();
     const directory = await temporaryDirectory();
     const path = join(directory, "redis-server");
@@ -111,14 +111,14 @@ exec "${binary.path}" "$@"
     expect(await (await client(server.url)).ping()).toBe("PONG");
   });
 
-  it("tells the last words of a server that does not start, in one line", async () => {
+  it("reports the last log line when the server fails to start", async () => {
     const start = startPrivateServer(redisBinary(), { extraArgs: ["--no-such-setting", "1"] });
     const error: unknown = await start.catch((caught: unknown) => caught);
     expect(error).toBeInstanceOf(UserError);
     expect((error as UserError).message).toMatch(/^cannot start a private Redis: .+$/);
   });
 
-  it("forgets everything with a restart on the same port, unless it is to persist", async () => {
+  it("keeps data across a restart only when persistence is enabled", async () => {
     const persistence = await temporaryDirectory();
     for (const options of [{}, { persistence }]) {
       const first = await startRedis(options);
@@ -134,18 +134,18 @@ exec "${binary.path}" "$@"
 });
 
 describe("stop", () => {
-  it("leaves no process and no folder, however often it is called", async () => {
+  it("is idempotent and removes the process and its directory", async () => {
     const server = await startRedis();
     const directory = await directoryOf(await client(server.url));
-    expect(processesNaming(directory)).not.toEqual([]);
+    expect(processesMatching(directory)).not.toEqual([]);
     await Promise.all([server.stop(), server.stop()]);
     await server.stop();
     expect(isAlive(server.pid)).toBe(false);
     expect(existsSync(directory)).toBe(false);
-    expect(processesNaming(directory)).toEqual([]);
+    expect(processesMatching(directory)).toEqual([]);
   });
 
-  it("ends a server that is stopped with SIGSTOP", async () => {
+  it("terminates a server that is paused with SIGSTOP", async () => {
     const server = await startRedis();
     process.kill(server.pid, "SIGSTOP");
     const beforeMs = performance.now();
@@ -154,36 +154,37 @@ describe("stop", () => {
     expect(isAlive(server.pid)).toBe(false);
   });
 
-  it("ends a server that does not listen to SIGTERM", async () => {
+  it("kills a server that ignores SIGTERM", async () => {
     const binary = redisBinary();
     const path = join(await temporaryDirectory(), "redis-server");
-    // An ignored signal stays ignored across exec, but Redis sets its own handler: keep the shell.
-    const deaf = `#!/bin/sh\ntrap "" TERM\n"${binary.path}" "$@" &\nwhile :; do wait; done\n`;
-    await writeFile(path, deaf);
+    // Do not exec: Redis would install its own SIGTERM handler, so the shell has to ignore the
+    // signal.
+    const ignoresSigterm = `#!/bin/sh\ntrap "" TERM\n"${binary.path}" "$@" &\nwhile :; do wait; done\n`;
+    await writeFile(path, ignoresSigterm);
     await chmod(path, 0o755);
     const { spawnGuarded } = await import("../../../../coordinator/run/redis_server/guard.ts");
     const directory = await temporaryDirectory();
     const guarded = await spawnGuarded({ ...binary, path }, ["--version"], directory);
-    await eventually(() => processesNaming(path).length > 0);
+    await eventually(() => processesMatching(path).length > 0);
     const beforeMs = performance.now();
     await guarded.stop();
     expect(performance.now() - beforeMs).toBeLessThan(BOUNDED_MS);
     expect(isAlive(guarded.pid)).toBe(false);
   });
 
-  it("has nothing left to do when the server has died by itself", async () => {
+  it("resolves when the server has already died and been cleaned up", async () => {
     const server = await startRedis();
     const directory = await directoryOf(await client(server.url));
     process.kill(server.pid, "SIGKILL");
     await server.exited;
     expect(existsSync(directory)).toBe(false);
-    expect(processesNaming(directory)).toEqual([]);
+    expect(processesMatching(directory)).toEqual([]);
     await server.stop();
   });
 });
 
-describe("the guard", () => {
-  /** A process that starts a server, prints its pid and folder and waits for ever. */
+describe("guard process", () => {
+  /** A script that starts a server, prints its PID and URL, and optionally keeps running. */
   const OWNER = `
     import { startPrivateServer } from ${JSON.stringify(PRIVATE_SERVER)};
     const server = await startPrivateServer(JSON.parse(process.argv[1]));
@@ -204,7 +205,7 @@ describe("the guard", () => {
   }
 
   it.each(["SIGKILL", "SIGTERM"] as const)(
-    "ends the server after %s of its owner",
+    "stops the server when its owner receives %s",
     async (name) => {
       const { owner, pid, url } = await startOwner("wait");
       const directory = await directoryOf(await client(url));
@@ -212,11 +213,11 @@ describe("the guard", () => {
       owner.kill(name);
       await eventually(() => !isAlive(pid));
       await eventually(() => !existsSync(directory));
-      await eventually(() => processesNaming(directory).length === 0);
+      await eventually(() => processesMatching(directory).length === 0);
     },
   );
 
-  it("ends a server that hangs after SIGKILL of its owner", async () => {
+  it("kills a paused server when its owner receives SIGKILL", async () => {
     const { owner, pid } = await startOwner("wait");
     process.kill(pid, "SIGSTOP");
     owner.kill("SIGKILL");
@@ -224,14 +225,14 @@ describe("the guard", () => {
     expect(owner.killed).toBe(true);
   });
 
-  it("does not keep an owner alive that forgets to stop its server", async () => {
+  it("lets the owner exit without calling stop()", async () => {
     const { owner, pid } = await startOwner("end");
     if (owner.exitCode === null) await once(owner, "exit");
     expect(owner.exitCode).toBe(0);
     await eventually(() => !isAlive(pid));
   });
 
-  it("leaves the server alone when Ctrl-C ends its owner's group", async () => {
+  it("runs the server in a separate process group, out of reach of Ctrl-C", async () => {
     const { pid } = await startRedis();
     const [own, servers] = [process.pid, pid].map((id) =>
       execFileSync("ps", ["-o", "pgid=", "-p", String(id)], { encoding: "utf8" }).trim(),

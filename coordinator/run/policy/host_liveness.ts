@@ -1,11 +1,11 @@
 /**
- * Which hosts are alive. Each increments a heartbeat counter; a host whose counter has not changed for
- * too long counts as dead. Clocks of different machines are never compared.
+ * Failure detector for hosts. Each host increments a heartbeat counter and is considered dead if
+ * the counter stops changing. Clocks of different machines are never compared.
  *
  * @module
  */
 
-export class LivingHosts {
+export class HostLiveness {
   readonly #silentMsMax: number;
   readonly #seen = new Map<string, { readonly beat: number; readonly sinceMs: number }>();
 
@@ -13,8 +13,8 @@ export class LivingHosts {
     this.#silentMsMax = silentMsMax;
   }
 
-  /** Whether a host that shows this heartbeat now is alive. */
-  generations(host: string, beat: number, nowMs: number): boolean {
+  /** Records a host's current heartbeat counter and returns whether the host is alive. */
+  isAlive(host: string, beat: number, nowMs: number): boolean {
     const seen = this.#seen.get(host);
     if (seen?.beat !== beat) {
       this.#seen.set(host, { beat, sinceMs: nowMs });

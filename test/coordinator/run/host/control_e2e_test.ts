@@ -1,5 +1,5 @@
 /**
- * The command path: each command reaches a reader once, and nothing else is one.
+ * Tests delivery and validation of control commands.
  *
  * @module
  */
@@ -23,7 +23,7 @@ async function fixture() {
   return { redis, keys, kill, reader: new ControlReader(redis, keys) };
 }
 
-test("reads each command once, in order, from the first look on", async () => {
+test("returns each command sent after the first read once and in order", async () => {
   const { kill, reader } = await fixture();
   await kill("early");
   expect(await reader.read()).toEqual([]);
@@ -34,7 +34,7 @@ test("reads each command once, in order, from the first look on", async () => {
   expect(await reader.read()).toEqual([]);
 });
 
-test("finds the first command of a run, too", async () => {
+test("returns the first command added to an empty stream", async () => {
   const { kill, reader } = await fixture();
   expect(await reader.read()).toEqual([]);
   await kill("r1");
@@ -46,10 +46,11 @@ test("every reader gets every command", async () => {
   const other = new ControlReader(redis, keys);
   await Promise.all([reader.read(), other.read()]);
   await kill("r1");
-  expect(await reader.read()).toEqual(await other.read());
+  for (const each of [reader, other])
+    expect(await each.read()).toEqual([{ command: "kill", robot: "r1" }]);
 });
 
-test("ignores what is no command", async () => {
+test("ignores malformed entries", async () => {
   const { redis, keys, kill, reader } = await fixture();
   await reader.read();
   await redis.xadd(keys.control, "*", "command", "dance", "robot", "r1");
@@ -60,7 +61,7 @@ test("ignores what is no command", async () => {
   expect(await reader.read()).toEqual([{ command: "kill", robot: "r2" }]);
 });
 
-test("says how long, why, and what to forget; what comes from outside is bounded", async () => {
+test("round-trips the optional fields and sanitizes out-of-range durations", async () => {
   const { redis, keys, reader } = await fixture();
   await reader.read();
   const robot = robotId("r1");
@@ -81,7 +82,7 @@ test("says how long, why, and what to forget; what comes from outside is bounded
   ]);
 });
 
-test("obeys after Redis has lost its memory", async () => {
+test("keeps reading commands after Redis loses its data", async () => {
   const { redis, keys, kill, reader } = await fixture();
   await reader.read();
   await kill("r1");

@@ -1,5 +1,5 @@
 /**
- * Ticks: at their rate, by one process, and back soon whatever happens to Redis.
+ * Tests the rate of BullMQ ticks and their recovery from Redis failures.
  *
  * @module
  */
@@ -13,18 +13,18 @@ import { freshRun, redisUrl, startRedis } from "../../../support/redis.ts";
 
 async function fixture(everyMs: number, url = redisUrl) {
   const prefix = runKeys(freshRun()).bull;
-  const dues: number[] = [];
+  const dueTimes: number[] = [];
   const ticks = new Ticks({
     prefix,
     queue: "ticks-test",
     everyMs,
     redisUrl: url,
-    onTick: (dueAtMs) => void dues.push(dueAtMs),
+    onTick: (dueAtMs) => void dueTimes.push(dueAtMs),
     logger: makeLogger("silent"),
   });
   onTestFinished(() => ticks.close());
   await ticks.start();
-  return { prefix, dues, ticks };
+  return { prefix, dueTimes, ticks };
 }
 
 async function admin(url = redisUrl) {
@@ -34,82 +34,82 @@ async function admin(url = redisUrl) {
   return redis;
 }
 
-/** Waits for a few more ticks and returns how long the first of them took. */
-async function msUntilBack(dues: readonly number[], beforeMs: number): Promise<number> {
-  const before = dues.length;
-  // Two may have been on their way.
-  await eventually(() => dues.length > before + 2);
+/** Waits until ticks resume and returns the milliseconds elapsed since `beforeMs`. */
+async function msUntilResumed(dueTimes: readonly number[], beforeMs: number): Promise<number> {
+  const before = dueTimes.length;
+  // Up to two ticks may already have been in flight.
+  await eventually(() => dueTimes.length > before + 2);
   return performance.now() - beforeMs;
 }
 
-test("ticks at its rate, each when it is due", async () => {
-  const { dues } = await fixture(50);
-  await eventually(() => dues.length > 0);
+test("ticks at the configured interval with increasing scheduled times", async () => {
+  const { dueTimes } = await fixture(50);
+  await eventually(() => dueTimes.length > 0);
   const beforeMs = performance.now();
-  const before = dues.length;
-  await eventually(() => dues.length >= before + 40);
+  const before = dueTimes.length;
+  await eventually(() => dueTimes.length >= before + 40);
   const tookMs = performance.now() - beforeMs;
   expect(tookMs).toBeGreaterThan(1600);
   expect(tookMs).toBeLessThan(BOUNDED_MS);
-  for (const [i, dueAtMs] of dues.entries()) {
+  for (const [i, dueAtMs] of dueTimes.entries()) {
     expect(Math.abs(dueAtMs - Date.now())).toBeLessThan(60_000);
-    expect(dueAtMs, "in order").toBeGreaterThan(dues[i - 1] ?? 0);
+    expect(dueAtMs, "in order").toBeGreaterThan(dueTimes[i - 1] ?? 0);
   }
 });
 
-test("comes back after its keys are gone, as after an empty restart", async () => {
-  const { prefix, dues } = await fixture(50);
+test("resumes after its keys are deleted", async () => {
+  const { prefix, dueTimes } = await fixture(50);
   const redis = await admin();
-  await eventually(() => dues.length > 3);
+  await eventually(() => dueTimes.length > 3);
   const keys = await redis.keys(`${prefix.replaceAll(/[{}]/g, "?")}*`);
   expect(keys.length).toBeGreaterThan(0);
   await redis.del(...keys);
-  expect(await msUntilBack(dues, performance.now())).toBeLessThan(BOUNDED_MS);
+  expect(await msUntilResumed(dueTimes, performance.now())).toBeLessThan(BOUNDED_MS);
 });
 
-test("comes back after Redis was restarted empty", async () => {
+test("resumes after Redis restarts without data", async () => {
   const first = await startRedis();
-  const { dues } = await fixture(50, first.url);
-  await eventually(() => dues.length > 3);
+  const { dueTimes } = await fixture(50, first.url);
+  await eventually(() => dueTimes.length > 3);
   process.kill(first.pid, "SIGKILL");
   await first.exited;
   await startRedis({ port: first.port });
-  expect(await msUntilBack(dues, performance.now())).toBeLessThan(BOUNDED_MS);
+  expect(await msUntilResumed(dueTimes, performance.now())).toBeLessThan(BOUNDED_MS);
 });
 
-test("comes back after every connection was killed", async () => {
+test("resumes after all connections are killed", async () => {
   const { url } = await startRedis();
-  const { dues } = await fixture(50, url);
+  const { dueTimes } = await fixture(50, url);
   const redis = await admin(url);
-  await eventually(() => dues.length > 3);
+  await eventually(() => dueTimes.length > 3);
   await redis.call("CLIENT", "KILL", "TYPE", "normal", "SKIPME", "yes");
-  expect(await msUntilBack(dues, performance.now())).toBeLessThan(BOUNDED_MS);
+  expect(await msUntilResumed(dueTimes, performance.now())).toBeLessThan(BOUNDED_MS);
 });
 
-test.each([-600_000, 600_000])("goes on when the clock is set by %d ms", async (byMs) => {
-  const { dues } = await fixture(50);
-  await eventually(() => dues.length > 3);
+test.each([-600_000, 600_000])("keeps ticking when the clock jumps by %d ms", async (byMs) => {
+  const { dueTimes } = await fixture(50);
+  await eventually(() => dueTimes.length > 3);
   const { now } = Date;
   const clock = vi.spyOn(Date, "now").mockImplementation(() => now() + byMs);
   onTestFinished(() => clock.mockRestore());
-  expect(await msUntilBack(dues, performance.now())).toBeLessThan(BOUNDED_MS);
+  expect(await msUntilResumed(dueTimes, performance.now())).toBeLessThan(BOUNDED_MS);
 });
 
-test("close() removes the scheduler, ends every connection and ticks no more", async () => {
+test("close() removes the scheduler, closes all connections and stops ticking", async () => {
   const { url } = await startRedis();
-  const { prefix, dues, ticks } = await fixture(20, url);
+  const { prefix, dueTimes, ticks } = await fixture(20, url);
   const redis = await admin(url);
-  await eventually(() => dues.length > 3);
+  await eventually(() => dueTimes.length > 3);
   expect(await redis.zcard(`${prefix}:ticks-test:repeat`)).toBe(1);
   await ticks.close();
-  const after = dues.length;
+  const after = dueTimes.length;
   expect(await redis.zcard(`${prefix}:ticks-test:repeat`)).toBe(0);
   await eventually(async () => !String(await redis.client("LIST")).includes("hearsay-bullmq"));
   await ticks.close();
-  expect(dues).toHaveLength(after);
+  expect(dueTimes).toHaveLength(after);
 });
 
-test("two processes of one run keep their own time", async () => {
+test("two tick queues of one run keep independent intervals", async () => {
   const run = runKeys(freshRun());
   const counts = [0, 0];
   const both = [100, 1000].map(
@@ -129,7 +129,7 @@ test("two processes of one run keep their own time", async () => {
   expect(counts[1]).toBeLessThan(counts[0]!);
 });
 
-test("whoever needs ticks is told that they are late, once a period", async () => {
+test("calls onLate at most once per interval while Redis is down", async () => {
   const { url, pid, exited } = await startRedis();
   process.kill(pid, "SIGKILL");
   await exited;
@@ -149,10 +149,10 @@ test("whoever needs ticks is told that they are late, once a period", async () =
   expect(lateMs[2]! - lateMs[0]!).toBeGreaterThan(900);
 });
 
-test("closing takes bounded time also when Redis is away", async () => {
+test("closes in bounded time while Redis is down", async () => {
   const { url, pid, exited } = await startRedis();
-  const { ticks, dues } = await fixture(50, url);
-  await eventually(() => dues.length > 0);
+  const { ticks, dueTimes } = await fixture(50, url);
+  await eventually(() => dueTimes.length > 0);
   process.kill(pid, "SIGKILL");
   await exited;
   const beforeMs = performance.now();

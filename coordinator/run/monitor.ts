@@ -1,0 +1,163 @@
+/**
+ * Monitors a run: reads its events and state, updates the view, enforces the timeout, and restores
+ * the run if Redis loses its data.
+ *
+ * @module
+ */
+import { monotonicNowMs } from "../../robots/platform/clock.ts";
+import { sleep } from "../../robots/platform/deadline.ts";
+import { EventReader } from "../../robots/redis/event_stream.ts";
+import { hasEnded, type RunState } from "../../robots/redis/run_config.ts";
+import type { HearsayEvent } from "../../robots/runtime/events.ts";
+import { Backlogs } from "./observe/backlogs.ts";
+import { explainTimeout } from "./observe/run_result.ts";
+import { RunTally } from "./observe/run_tally.ts";
+import { RejectionDetector } from "./rejection_detector.ts";
+import type { RunContext } from "./setup.ts";
+
+const POLL_MS = 100;
+
+/** How long to wait for the robots' final events after the run ends. */
+const DRAIN_TIMEOUT_MS = 3000;
+
+/** Mutable record of how a run ends, shared by monitoring and teardown. It starts out empty. */
+export interface Termination {
+  /** Why the run is ending early. Setting it makes {@linkcode RunMonitor.waitForEnd} return. */
+  interruption?: string | undefined;
+  /** Set if the interruption is a timeout. */
+  timeout?: { readonly redisUnavailable: boolean } | undefined;
+  /** The final state, remembered so that a restore after data loss does not revive the run. */
+  state?: RunState | undefined;
+}
+
+interface PollResult {
+  /** `undefined` if Redis is unavailable or has lost the run. */
+  readonly state: RunState | undefined;
+  readonly eventCount: number;
+  readonly redisUnavailable: boolean;
+}
+
+/** Polls Redis for one run and aggregates its events in `tally`. */
+export class RunMonitor {
+  readonly tally: RunTally;
+  readonly #context: RunContext;
+  readonly #termination: Termination;
+  readonly #onEvent: (event: HearsayEvent) => void;
+  readonly #reader: EventReader;
+  readonly #backlogs: Backlogs | undefined;
+
+  constructor(
+    context: RunContext,
+    termination: Termination,
+    onEvent: (event: HearsayEvent) => void,
+  ) {
+    const { slots, store, blocking, watcher } = context;
+    this.tally = new RunTally(slots);
+    this.#context = context;
+    this.#termination = termination;
+    this.#onEvent = onEvent;
+    this.#reader = new EventReader(blocking, store.keys);
+    blocking.on("ready", () => void this.#reader.resynchronize().catch(() => {}));
+    if (watcher.wantsBacklogs) this.#backlogs = new Backlogs(store.redis, store.keys);
+  }
+
+  /** Polls until the run ends, times out or is interrupted, and returns the end time. */
+  async waitForEnd(): Promise<number> {
+    const { startedAtMs, config, redisUrl, store } = this.#context;
+    const termination = this.#termination;
+    const interrupt = (reason: string): void => void (termination.interruption ??= reason);
+    const rejections = new RejectionDetector(redisUrl, store.run, interrupt);
+    const deadlineMs = startedAtMs + config.timeoutMs;
+    while (termination.interruption === undefined) {
+      const { state, redisUnavailable } = await this.#poll();
+      rejections.check(this.tally);
+      if (state === "stopped") interrupt("stopped before any robot won");
+      if (hasEnded(state)) {
+        termination.state = state;
+        break;
+      }
+      if (monotonicNowMs() >= deadlineMs && termination.interruption === undefined) {
+        termination.timeout = { redisUnavailable };
+        this.#updateTimeoutReason();
+      }
+    }
+    return monotonicNowMs();
+  }
+
+  /**
+   * Reads the robots' final events. The wait for remote robots is bounded, because a killed robot
+   * never reports that it stopped.
+   *
+   * @param hostClosed Resolves once the local robots have flushed their events and exited.
+   */
+  async drainEvents(hostClosed: Promise<void> | undefined): Promise<void> {
+    const deadlineMs = monotonicNowMs() + DRAIN_TIMEOUT_MS;
+    const { hostName } = this.#context.options;
+    const hasRemoteRobots = (): boolean =>
+      [...this.tally.robots.values()].some((robot) => !robot.stopped && robot.host !== hostName);
+    await hostClosed;
+    do {
+      const { eventCount } = await this.#poll();
+      if (eventCount === 0 && !hasRemoteRobots()) break;
+    } while (monotonicNowMs() < deadlineMs);
+    await this.#recoverWinner();
+    this.#updateTimeoutReason();
+  }
+
+  async #poll(): Promise<PollResult> {
+    const { store, slots } = this.#context;
+    // Poll the state even if reading events fails, since they use separate connections.
+    const events = await this.#reader.read(POLL_MS).catch(() => sleep(POLL_MS).then(() => []));
+    let state: RunState | undefined;
+    try {
+      for (const event of events) {
+        this.tally.apply(event);
+        this.#onEvent(event);
+      }
+      void this.#backlogs?.refresh([...slots, ...this.tally.robots.keys()]);
+      const description = await store.describe();
+      state = description?.state;
+      if (!hasEnded(state) && store.hasLostData(description?.epoch)) await this.#restore();
+      this.#updateView(state, events);
+      return { state, eventCount: events.length, redisUnavailable: false };
+    } catch {
+      this.#updateView(undefined, []);
+      await sleep(POLL_MS);
+      return { state, eventCount: events.length, redisUnavailable: true };
+    }
+  }
+
+  /** Restores the run after data loss, including the shares of robots that have not started yet. */
+  async #restore(): Promise<void> {
+    const { store, config, startedAtMs, shares } = this.#context;
+    const { state = "running" } = this.#termination;
+    await store.restore({ config, state, startedAtMs }, shares);
+  }
+
+  #updateView(state: RunState | undefined, events: readonly HearsayEvent[]): void {
+    const { watcher, config, store, startedAtMs, slots, rules } = this.#context;
+    const view = { config, run: store.run, tally: this.tally, startedAtMs, slots, rules, state };
+    watcher.update({ ...view, ...(this.#backlogs && { backlogs: this.#backlogs.sizes }) }, events);
+  }
+
+  /** Explains a timeout using the events read so far. Does nothing if the run did not time out. */
+  #updateTimeoutReason(): void {
+    const { timeout } = this.#termination;
+    if (timeout === undefined) return;
+    const { slots, config } = this.#context;
+    const outage = timeout.redisUnavailable ? "; Redis is not responding" : "";
+    this.#termination.interruption = `${explainTimeout(this.tally, slots, config)}${outage}`;
+  }
+
+  /** Reads the winner from the run's hash if Redis lost the winner's events. */
+  async #recoverWinner(): Promise<void> {
+    if (this.tally.written !== undefined) return;
+    const fields = await this.#context.store.runFields().catch(() => undefined);
+    const { winner, file, bytes, sha256 = "" } = fields ?? {};
+    if (winner === undefined || file === undefined) return;
+    const event = { robot: winner, count: 1, atMs: monotonicNowMs() };
+    const written = { path: file, bytes: Number(bytes), sha256 };
+    this.tally.apply({ kind: "winner", ...event });
+    this.tally.apply({ kind: "written", ...event, file: written });
+  }
+}

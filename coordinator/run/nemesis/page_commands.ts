@@ -1,0 +1,60 @@
+/**
+ * Executes commands from a run's web page, using the same mechanisms as `hearsay faults` and
+ * `hearsay kill`.
+ *
+ * @module
+ */
+import { z } from "zod";
+import { DELAY_MS_MAX } from "../../../robots/faults/plan.ts";
+import { withNetwork } from "../../../robots/faults/network_rules.ts";
+import { UserError } from "../../../robots/platform/user_error.ts";
+import { sortRobots } from "../host/robot_order.ts";
+import { sendControl } from "../host/control.ts";
+import type { RunStore } from "../../../robots/redis/run_store.ts";
+import { changeFaults, checkRobots, withoutPartitions } from "./change_faults.ts";
+
+/** A robot killed from the page restarts after this long unless it is revived earlier. */
+const DOWN_MS = 30_000;
+
+const rate = z.number().min(0).max(1);
+
+const commandSchema = z.discriminatedUnion("kind", [
+  /** `cut` partitions the robots into two halves. */
+  z.strictObject({ kind: z.enum(["cut", "heal"]) }),
+  z.strictObject({ kind: z.enum(["kill", "revive"]), robot: z.string() }),
+  z.strictObject({
+    kind: z.literal("network"),
+    loss: rate,
+    duplicate: rate,
+    delayMs: z.int().min(0).max(DELAY_MS_MAX),
+  }),
+]);
+
+/**
+ * Validates and executes a command.
+ *
+ * @throws UserError if it is malformed or does not apply to this run.
+ */
+export async function executePageCommand(store: RunStore, input: unknown): Promise<void> {
+  const { success, data: request } = commandSchema.safeParse(input);
+  if (!success) throw new UserError("invalid control command");
+  if (request.kind === "kill" || request.kind === "revive") {
+    const [robot] = await checkRobots(
+      store,
+      [request.robot],
+      `cannot ${request.kind} ${request.robot}`,
+    );
+    const control =
+      request.kind === "kill"
+        ? ({ command: "kill", forMs: DOWN_MS } as const)
+        : ({ command: "resume" } as const);
+    return sendControl(store.redis, store.keys, { ...control, robot: robot! });
+  }
+  const slots = sortRobots(await store.slots());
+  await changeFaults(store, (plan) => {
+    if (request.kind === "heal") return withoutPartitions(plan);
+    if (request.kind === "network") return withNetwork(plan, request);
+    const half = slots.slice(0, slots.length >> 1);
+    return { ...plan, rules: [...plan.rules, { kind: "partition", groups: [half] }] };
+  });
+}
