@@ -1,20 +1,21 @@
 /**
- * What programs import that simulate systems of their own, as `hearsay/simulation`: the types of a system,
- * and its simulator for tests. `hearsay sim --system FILE` needs only the types.
+ * `hearsay/simulation`: deterministic simulation testing for your own distributed systems. Exports
+ * the types that define a system and a simulator to call from tests. `hearsay sim --system FILE`
+ * needs only the types.
  *
  * @example
  * ```ts
  * import { DEFAULT_SCENARIO, simulateSystem, swarmScenario, type System } from "./mod.ts";
  * const system: System<number, "write"> = {
  *   create({ ids, random, after, send }) {
- *     let held = 0;
- *     const tell = (): void => {
- *       for (const id of ids) send(id, held);
- *       after(100, tell);
+ *     let max = 0;
+ *     const broadcast = (): void => {
+ *       for (const id of ids) send(id, max);
+ *       after(100, broadcast);
  *     };
- *     tell();
- *     const take = (theirs: number): void => void (held = Math.max(held, theirs));
- *     return { receive: take, operate: () => take(random()), held: () => held };
+ *     broadcast();
+ *     const merge = (value: number): void => void (max = Math.max(max, value));
+ *     return { receive: merge, operate: () => merge(random()), max: () => max };
  *   },
  *   operation: () => "write",
  *   invariants: () => [],
@@ -30,6 +31,7 @@
  *
  * @module
  */
+export { InvalidValueError } from "../../robots/errors.ts";
 export type { Disk } from "../../robots/storage/disk_contract.ts";
 export type { FaultPlan, Rule } from "../../robots/faults/plan.ts";
 export type { Violation } from "./invariants/checker.ts";
@@ -41,7 +43,7 @@ export { simulateSystem } from "./world/system/simulate_system.ts";
 export type {
   Invariant,
   MessageCodec,
-  Occasion,
+  InvariantContext,
   System,
   SystemNode,
   SystemEnvironment,

@@ -1,5 +1,5 @@
 /**
- * Two runs step by step: where they first differ, in words.
+ * Compares two runs step by step and describes the first difference.
  *
  * @module
  */
@@ -10,14 +10,14 @@ import type { SimulationStep } from "../../coordinator/simulator/world/step.ts";
 import { narrate } from "../../coordinator/simulator/experiment/narrate.ts";
 import { type Simulate, trial } from "../../coordinator/simulator/experiment/trial.ts";
 
-/** A run with everything that happened in it. */
+/** The steps and outcome of a run. */
 export interface RecordedRun {
   readonly plan: FaultPlan;
   readonly steps: readonly SimulationStep[];
   readonly outcome: SimulationOutcome;
 }
 
-/** Runs a scenario and keeps every step. */
+/** Runs a scenario and records every step. */
 export function recordRun(scenario: Scenario, run?: Simulate): RecordedRun {
   const steps: SimulationStep[] = [];
   const outcome = trial(scenario, run, { recorder: (step) => steps.push(step) });
@@ -25,32 +25,32 @@ export function recordRun(scenario: Scenario, run?: Simulate): RecordedRun {
 }
 
 /**
- * Names the first difference between two runs in one line; `undefined` when there is none. A
- * scenario is run first.
+ * Describes the first difference between two runs in one line, or returns `undefined` if they are
+ * identical. Accepts recorded runs or scenarios to run.
  */
 export function firstDifference(
   a: Scenario | RecordedRun,
   b: Scenario | RecordedRun,
 ): string | undefined {
-  const one = recorded(a);
-  const other = recorded(b);
+  const one = toRecordedRun(a);
+  const other = toRecordedRun(b);
   const length = Math.max(one.steps.length, other.steps.length);
   for (let i = 0; i < length; i++) {
     const [step, otherStep] = [one.steps[i], other.steps[i]];
     if (JSON.stringify(step) === JSON.stringify(otherStep)) continue;
-    return `step ${i + 1} differs: ${told(step, one.plan)} | ${told(otherStep, other.plan)}`;
+    return `step ${i + 1} differs: ${formatStep(step, one.plan)} | ${formatStep(otherStep, other.plan)}`;
   }
   return outcomeDifference(one.outcome, other.outcome);
 }
 
-function recorded(run: Scenario | RecordedRun): RecordedRun {
+function toRecordedRun(run: Scenario | RecordedRun): RecordedRun {
   return "steps" in run ? run : recordRun(run);
 }
 
-/** In words, and as data where words would hide the difference. */
-function told(step: SimulationStep | undefined, plan: FaultPlan): string {
+/** Formats a step as both text and JSON, because the text omits some fields. */
+function formatStep(step: SimulationStep | undefined, plan: FaultPlan): string {
   return step === undefined
-    ? "the run is over"
+    ? "end of run"
     : `${narrate(step, plan).trim()} ${JSON.stringify(step)}`;
 }
 

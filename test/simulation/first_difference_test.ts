@@ -14,21 +14,21 @@ const STEPS: SimulationStep[] = [
 
 function recorded(
   steps: readonly SimulationStep[] = STEPS,
-  changed: Partial<RecordedRun["outcome"]> = {},
+  overrides: Partial<RecordedRun["outcome"]> = {},
 ): RecordedRun {
   return {
     plan: { rules: [{ kind: "tick-loss", rate: 1 }] },
     steps,
-    outcome: { ...simulate(SCENARIO), ...changed },
+    outcome: { ...simulate(SCENARIO), ...overrides },
   };
 }
 
-describe("the first difference", () => {
-  test("of equal runs is none", () => {
+describe("firstDifference with recorded runs", () => {
+  test("returns undefined for equal runs", () => {
     expect(firstDifference(recorded(), recorded(structuredClone(STEPS)))).toBeUndefined();
   });
 
-  test("is the first step that is another, in words and as data", () => {
+  test("describes the first differing step as text and JSON", () => {
     const other: SimulationStep[] = [STEPS[0]!, { kind: "tick-lost", robot: 2, atMs: 2.5 }];
     const difference = firstDifference(recorded(), recorded(other));
     expect(difference).toMatch(
@@ -36,26 +36,26 @@ describe("the first difference", () => {
     );
   });
 
-  test("is the end of the shorter run", () => {
+  test("reports the end of the shorter run if it is a prefix of the other", () => {
     expect(firstDifference(recorded(), recorded([STEPS[0]!]))).toMatch(
-      /^step 2 differs: 2.500 ms {2}r2 misses .* \| the run is over$/,
+      /^step 2 differs: 2.500 ms {2}r2 misses .* \| end of run$/,
     );
   });
 
-  test("is found in the outcome when no step shows it", () => {
+  test("compares the outcomes if all steps are equal", () => {
     expect(firstDifference(recorded(), recorded(STEPS, { traceHash: "0" }))).toMatch(
       /^all steps are equal, but traceHash differs: "[0-9a-f]{16}" \| "0"$/,
     );
   });
 });
 
-describe("of scenarios that are run", () => {
-  test("none is found for the same one", () => {
+describe("firstDifference with scenarios", () => {
+  test("returns undefined for the same scenario", () => {
     expect(firstDifference(SCENARIO, SCENARIO)).toBeUndefined();
     expect(recordRun(SCENARIO).steps.length).toBeGreaterThan(20);
   });
 
-  test("one is found when only the seed differs", () => {
+  test("finds a difference between scenarios with different seeds", () => {
     expect(firstDifference(SCENARIO, { ...SCENARIO, seed: "2" })).toMatch(
       /^step \d+ differs: .* \| /,
     );

@@ -1,5 +1,5 @@
 /**
- * Trace hashes of a swarm.
+ * Computes the trace hashes of swarm scenarios.
  *
  * @module
  */

@@ -1,7 +1,7 @@
 /**
- * Loads the simulator with a bug planted in it. A module whose address ends with `?mutant=NAME` is
- * the same one with that mutant's edits, and so is all of the project that it imports: so several
- * simulators live side by side in one thread, and no file is written.
+ * Loads a mutated simulator without writing files. Module hooks apply a mutant's edits to URLs that
+ * end in `?mutant=NAME` and propagate the suffix to project imports, so several mutants can coexist
+ * in one thread.
  *
  * @module
  */
@@ -10,13 +10,16 @@ import { registerHooks } from "node:module";
 import { fileURLToPath } from "node:url";
 
 import type { Simulate } from "../../coordinator/simulator/experiment/trial.ts";
-import { applied, type Edit } from "./mutants/mutant.ts";
+import { applyEdit, type Edit } from "./mutants/mutant.ts";
 
 const ROOT = new URL("../../", import.meta.url).href;
-const MARK = "?mutant=";
+const QUERY = "?mutant=";
 
-/** What is loaded anew for each mutant: generated code has no bugs of ours and is large. */
-const ROOMS = ["robots/", "coordinator/", "apps/"];
+/**
+ * Directories reloaded for each mutant. Generated code is excluded because it is large and never
+ * mutated.
+ */
+const DIRECTORIES = ["robots/", "coordinator/", "apps/"];
 
 export class MutantLoader {
   readonly #edits = new Map<string, readonly Edit[]>();
@@ -25,38 +28,46 @@ export class MutantLoader {
     registerHooks({
       resolve: (specifier, context, next) => {
         const resolved = next(specifier, context);
-        const mark = context.parentURL?.indexOf(MARK) ?? -1;
-        if (mark < 0 || !ROOMS.some((room) => resolved.url.startsWith(ROOT + room)))
+        const queryAt = context.parentURL?.indexOf(QUERY) ?? -1;
+        if (
+          queryAt < 0 ||
+          !DIRECTORIES.some((directory) => resolved.url.startsWith(ROOT + directory))
+        )
           return resolved;
-        return { ...resolved, url: resolved.url + context.parentURL!.slice(mark) };
+        return { ...resolved, url: resolved.url + context.parentURL!.slice(queryAt) };
       },
       load: (url, context, next) => {
-        const mark = url.indexOf(MARK);
-        const edits = mark < 0 ? [] : this.#editsOf(url.slice(mark + MARK.length), url, mark);
+        const queryAt = url.indexOf(QUERY);
+        const edits =
+          queryAt < 0 ? [] : this.#editsOf(url.slice(queryAt + QUERY.length), url, queryAt);
         if (edits.length === 0) return next(url, context);
-        const source = readFileSync(fileURLToPath(url.slice(0, mark)), "utf8");
-        return { format: "module-typescript", source: planted(source, edits), shortCircuit: true };
+        const source = readFileSync(fileURLToPath(url.slice(0, queryAt)), "utf8");
+        return {
+          format: "module-typescript",
+          source: applyEdits(source, edits),
+          shortCircuit: true,
+        };
       },
     });
   }
 
   /**
-   * The simulator with `edits`.
+   * Loads the simulator with `edits` applied.
    *
-   * @param name Not used before in this thread.
+   * @param name Must be unique in this thread, because modules are cached by URL.
    */
   async load(name: string, edits: readonly Edit[]): Promise<Simulate> {
     this.#edits.set(name, edits);
-    const url = `${ROOT}coordinator/simulator/world/simulate.ts${MARK}${name}`;
+    const url = `${ROOT}coordinator/simulator/world/simulate.ts${QUERY}${name}`;
     return ((await import(url)) as { simulate: Simulate }).simulate;
   }
 
-  #editsOf(name: string, url: string, mark: number): readonly Edit[] {
-    const file = url.slice(ROOT.length, mark);
+  #editsOf(name: string, url: string, queryAt: number): readonly Edit[] {
+    const file = url.slice(ROOT.length, queryAt);
     return (this.#edits.get(name) ?? []).filter((edit) => edit.file === file);
   }
 }
 
-function planted(source: string, edits: readonly Edit[]): string {
-  return edits.reduce((text, edit) => applied(text, edit), source);
+function applyEdits(source: string, edits: readonly Edit[]): string {
+  return edits.reduce((text, edit) => applyEdit(text, edit), source);
 }

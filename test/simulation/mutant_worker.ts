@@ -1,33 +1,39 @@
 /**
- * The program of a worker thread that hunts planted bugs.
+ * Entry point of a mutation test worker.
  *
  * @module
  */
 import { parentPort } from "node:worker_threads";
 
 import { shrink } from "../../coordinator/simulator/experiment/shrink.ts";
-import { answered } from "../../coordinator/simulator/experiment/shrinking.ts";
+import { driveSync } from "../../coordinator/simulator/experiment/shrinking.ts";
 import { type Simulate, trial } from "../../coordinator/simulator/experiment/trial.ts";
 import type { Scenario } from "../../coordinator/simulator/world/scenario.ts";
 import type { SimulationStep } from "../../coordinator/simulator/world/step.ts";
 import { TimingWheel } from "../../coordinator/simulator/world/timing_wheel.ts";
-import type { Hunted, HuntTask } from "./hunt.ts";
+import type { MutantResult, MutantTask } from "./mutant_runner.ts";
 import { MutantLoader } from "./mutant_loader.ts";
 import { scenarioOfSeed } from "./series.ts";
 
-/** Where encoding all messages changes what happens, for the worse or not, there is a bug. */
+/** Checker name reported if encoding every message changes the trace. */
 const SAME_BY_WIRE = "same_by_wire";
 
 const loader = new MutantLoader();
-/** One for all runs: a small run takes less time than the making of a wheel. */
+/** Shared by all runs, because allocating a wheel takes longer than a small run. */
 const wheel = new TimingWheel();
 
-parentPort!.on("message", (task: HuntTask) => {
-  void hunted(task).then((result) => parentPort!.postMessage(result, []));
+parentPort!.on("message", (task: MutantTask) => {
+  void testMutant(task).then((result) => parentPort!.postMessage(result, []));
 });
 
-async function hunted({ name, edits, wire, seeds, shrinkMs }: HuntTask): Promise<Hunted> {
-  const beganMs = performance.now();
+async function testMutant({
+  name,
+  edits,
+  wire,
+  seeds,
+  shrinkMs,
+}: MutantTask): Promise<MutantResult> {
+  const startMs = performance.now();
   const simulate = await loader.load(name, edits);
   const run = wire ? onTheWire(simulate) : inMemory(simulate);
   for (let seed = 1; seed <= seeds; seed++) {
@@ -35,19 +41,19 @@ async function hunted({ name, edits, wire, seeds, shrinkMs }: HuntTask): Promise
     const [violation] = trial(scenario, run).violations;
     if (violation === undefined) continue;
     const { checker, what } = violation;
-    const elapsedMs = performance.now() - beganMs;
+    const elapsedMs = performance.now() - startMs;
     const found = { name, checker, what, seeds: seed, elapsedMs };
-    return shrinkMs > 0 ? { ...found, ...shrunk(scenario, run, shrinkMs) } : found;
+    return shrinkMs > 0 ? { ...found, ...shrinkFailure(scenario, run, shrinkMs) } : found;
   }
-  const elapsedMs = performance.now() - beganMs;
-  return { name, checker: undefined, what: "nobody objected", seeds, elapsedMs };
+  const elapsedMs = performance.now() - startMs;
+  return { name, checker: undefined, what: "no violation found", seeds, elapsedMs };
 }
 
 function inMemory(simulate: Simulate): Simulate {
   return (scenario, options) => simulate(scenario, { wheel, ...options });
 }
 
-/** Encodes every message. What happens must be the same as without. */
+/** Wraps a simulator to encode every message and require the same trace as without encoding. */
 function onTheWire(simulate: Simulate): Simulate {
   return (scenario, options) => {
     const outcome = simulate(scenario, { wheel, ...options, wire: true });
@@ -55,14 +61,14 @@ function onTheWire(simulate: Simulate): Simulate {
     const { traceHash } = simulate(scenario, { wheel });
     if (traceHash === outcome.traceHash) return outcome;
     const atMs = outcome.virtualMs;
-    const what = "messages must say the same as bytes: what happened is not the same";
+    const what = "the trace changed when messages were encoded";
     return { ...outcome, violations: [{ checker: SAME_BY_WIRE, atMs, robot: -1, what }] };
   };
 }
 
-function shrunk(scenario: Scenario, run: Simulate, shrinkMs: number): Partial<Hunted> {
+function shrinkFailure(scenario: Scenario, run: Simulate, shrinkMs: number): Partial<MutantResult> {
   const endMs = Date.now() + shrinkMs;
-  const result = answered(shrink(scenario, { isLate: () => Date.now() >= endMs }), (each) =>
+  const result = driveSync(shrink(scenario, { shouldStop: () => Date.now() >= endMs }), (each) =>
     trial(each, run),
   )!;
   let events = 0;
@@ -70,8 +76,8 @@ function shrunk(scenario: Scenario, run: Simulate, shrinkMs: number): Partial<Hu
   return { shrunk: result, events };
 }
 
-/** Steps that follow from another at once. */
-const FOLLOWING: ReadonlySet<string> = new Set([
+/** Step kinds that are not counted as separate events. */
+const DERIVED_STEPS: ReadonlySet<string> = new Set([
   "sent",
   "learned",
   "converged",
@@ -79,8 +85,11 @@ const FOLLOWING: ReadonlySet<string> = new Set([
   "violated",
 ]);
 
-/** Whether a step is more than a beginning, or what follows from another at once. */
+/**
+ * Returns whether a step counts as an event. Initial starts and immediate effects of other steps do
+ * not.
+ */
 function isEvent({ kind, atMs }: SimulationStep): boolean {
-  if (kind === "life-began") return atMs > 0;
-  return !FOLLOWING.has(kind);
+  if (kind === "generation-started") return atMs > 0;
+  return !DERIVED_STEPS.has(kind);
 }

@@ -1,5 +1,5 @@
 /**
- * A program that prints the trace hash of each seed from 1 to the number that it is given.
+ * Prints the trace hashes of seeds 1 to N as JSON. Usage: `node print_hashes.ts N`.
  *
  * @module
  */

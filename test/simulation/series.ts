@@ -1,7 +1,7 @@
 /**
- * The runs in which planted bugs are looked for: swarms over several sizes, seed by seed in turn.
- * Sets are at the edges of what a bitset treats differently, 32 and 64 and beyond; and one secret is
- * so large that an update cannot carry what is missing.
+ * Swarm scenarios for mutation and determinism tests, cycling through several sizes. Word counts
+ * sit at the bitset's block boundaries (32, 64 and above), and one secret is too large for a single
+ * update.
  *
  * @module
  */
@@ -11,7 +11,7 @@ import { type Adjustable, swarmScenario } from "../../coordinator/simulator/worl
 interface Base {
   readonly robots: number;
   readonly words: number;
-  /** Stays as it is. */
+  /** If set, the swarm does not randomize the number of copies. */
   readonly copies?: number;
 }
 
@@ -34,7 +34,7 @@ const BASES: readonly Base[] = [
   { robots: 2, words: 9000, copies: 1 },
 ];
 
-/** The scenario of a seed, from 1. */
+/** Returns the scenario for a seed. Seeds start at 1. */
 export function scenarioOfSeed(seed: number): Scenario {
   const { robots, words, copies } = BASES[(seed - 1) % BASES.length]!;
   const fixed: readonly Adjustable[] = copies === undefined ? [] : ["copies"];

@@ -1,54 +1,55 @@
 /**
- * Finding the part that matters (Zeller and Hildebrandt 2002, "Simplifying and Isolating
- * Failure-Inducing Input"), as far as shrinking needs it. Pure.
+ * Delta debugging, used to shrink failures (Zeller and Hildebrandt 2002, "Simplifying and Isolating
+ * Failure-Inducing Input").
  *
  * @module
  */
 
-/** Yields what to try and is told whether it still fails. */
+/** A generator that yields candidates and receives whether each one still fails. */
 export type Trials<Candidate, Result = void> = Generator<Candidate, Result, boolean>;
 
-/** Tries one after the other until one fails; returns whether one did. */
+/** Tries candidates in order until one fails. Returns whether any failed. */
 export function* firstThatFails<C>(candidates: Iterable<C>): Trials<C, boolean> {
   for (const candidate of candidates) if (yield candidate) return true;
   return false;
 }
 
 /**
- * Takes away as many of `items` as it can while what is left still fails: first large pieces, then
- * single ones. What is left is minimal: no single item of it can go.
+ * Removes as many of `items` as possible while the remainder still fails, starting with large
+ * chunks. The result is 1-minimal: removing any single item makes the failure disappear.
  *
- * @param candidatesOf What to try with these items, in their order; one that fails is enough. It is asked
- * at most some n log n times in good cases and n^2 times in the worst.
+ * @param candidatesOf Builds the candidates for a subset, which is kept if any candidate fails.
+ *   Called O(n log n) times typically and O(n^2) times in the worst case.
+ *
  * @example
  * ```ts
- * import { minimal } from "./delta_debugging.ts";
- * import { answered } from "./shrinking.ts";
- * const trials = minimal([1, 2, 3, 4, 5], (left) => [left]);
- * console.log(answered(trials, (left) => left.includes(2) && left.includes(5))); // [ 2, 5 ]
+ * import { minimize } from "./delta_debugging.ts";
+ * import { driveSync } from "./shrinking.ts";
+ * const trials = minimize([1, 2, 3, 4, 5], (left) => [left]);
+ * console.log(driveSync(trials, (left) => left.includes(2) && left.includes(5))); // [ 2, 5 ]
  * ```
  */
-export function* minimal<T, C>(
+export function* minimize<T, C>(
   items: readonly T[],
-  candidatesOf: (left: readonly T[]) => Iterable<C>,
+  candidatesOf: (remaining: readonly T[]) => Iterable<C>,
 ): Trials<C, readonly T[]> {
   if (items.length === 0 || (yield* firstThatFails(candidatesOf([])))) return [];
-  let left = items;
-  for (let piece = Math.ceil(items.length / 2); ; piece = Math.ceil(piece / 2)) {
-    const before = left.length;
-    for (let start = 0; start < left.length;) {
-      const rest = [...left.slice(0, start), ...left.slice(start + piece)];
-      // Nothing at all was tried before.
-      if (rest.length > 0 && (yield* firstThatFails(candidatesOf(rest)))) left = rest;
-      else start += piece;
+  let remaining = items;
+  for (let chunkSize = Math.ceil(items.length / 2); ; chunkSize = Math.ceil(chunkSize / 2)) {
+    const before = remaining.length;
+    for (let start = 0; start < remaining.length;) {
+      const rest = [...remaining.slice(0, start), ...remaining.slice(start + chunkSize)];
+      // The empty subset was already tried.
+      if (rest.length > 0 && (yield* firstThatFails(candidatesOf(rest)))) remaining = rest;
+      else start += chunkSize;
     }
-    if (piece === 1 && left.length === before) return left;
+    if (chunkSize === 1 && remaining.length === before) return remaining;
   }
 }
 
 /**
- * Numbers to try instead of `value`, smallest first: at and near `min`, then further and further
- * apart, and at last the one just below.
+ * Returns smaller candidates for `value` in ascending order: `min`, exponentially growing offsets
+ * from `min`, and finally `value - 1`.
  */
 export function smallerNumbers(value: number, min: number): number[] {
   const found: number[] = [];

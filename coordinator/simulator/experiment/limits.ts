@@ -1,32 +1,32 @@
 /**
- * What a simulation may be asked for, and what it takes.
+ * Simulation limits and resource estimates.
  *
  * @module
  */
 import { WHEEL_US_MAX } from "../world/timing_wheel.ts";
 import type { Scenario } from "../world/scenario.ts";
 
-/** Robots in one simulation; memory is usually the narrower limit. */
+/** Maximum number of robots per simulation. Memory usually runs out first. */
 export const ROBOTS_MAX = 10_000_000;
 
-/** Words of one secret, as of a real one. */
+/** Maximum number of words in the secret, the same as in real runs. */
 export const WORDS_MAX = 262_144;
 
-/** Memory of one simulated robot without its words: engine, replica, places in tables. */
+/** Memory per simulated robot, excluding words: engine, replica and table entries. */
 const ROBOT_BYTES = 1200;
 
-/** For each word of each robot: a reference, its bit, and those of summaries under way. */
+/** Memory per word per robot: a reference, plus bits in the bitset and in in-flight summaries. */
 const WORD_BYTES = 16;
 
-/** Virtual time that one simulation can have, milliseconds. */
+/** Maximum virtual duration of a simulation, in milliseconds. */
 export const VIRTUAL_MS_MAX = Math.floor(WHEEL_US_MAX / 1000);
 
-/** Memory that a simulation needs at its peak, bytes: an estimate. */
+/** Estimates the peak memory use of a simulation, in bytes. */
 export function bytesNeeded({ robots, words }: Pick<Scenario, "robots" | "words">): number {
   return robots * (ROBOT_BYTES + words * WORD_BYTES);
 }
 
-/** When a scenario ends at the latest, milliseconds of virtual time. */
+/** Returns the latest virtual time at which a scenario can end, in milliseconds. */
 export function endMsMax({ faultsMs, gossipMs, convergenceRoundsMax }: Scenario): number {
   return faultsMs + gossipMs * convergenceRoundsMax;
 }

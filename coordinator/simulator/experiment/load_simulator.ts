@@ -1,28 +1,34 @@
 /**
- * Finds what simulates a scenario, in whatever thread.
+ * Loads a simulator, on the main thread or in a worker.
  *
  * @module
  */
-import { withoutChanceNow } from "../world/forbid_nondeterminism.ts";
+import { runDeterministically } from "../world/forbid_nondeterminism.ts";
 import { simulate } from "../world/simulate.ts";
 import { simulateSystem } from "../world/system/simulate_system.ts";
 import type { System, SystemNode } from "../world/system/system.ts";
 import type { Simulate } from "./trial.ts";
 
 interface SimulatorModule {
-  /** A simulator, such as one with a bug planted in it. */
+  /** A custom simulator, such as one with an injected bug. */
   readonly simulate?: Simulate;
   readonly default?: System<unknown, unknown, SystemNode<unknown, unknown>>;
 }
 
-/** A system has no other time and chance. */
-const INSTEAD = "what create() is given: after, nowMs, wallMs, random";
+/** Hint shown when a system uses the platform's clock or randomness. */
+const REPLACEMENT_HINT = "the environment passed to create(): after, nowMs, wallMs, random";
 
-/** @param url A module that exports `simulate`, or by default a system. Absent: the secret's robots. */
+/**
+ * Loads the simulator for a module.
+ *
+ * @param url A module that exports `simulate` or has a system as its default export. `undefined`
+ *   selects the secret simulation.
+ */
 export async function loadSimulator(url: string | undefined): Promise<Simulate> {
   if (url === undefined) return simulate;
   const module = (await import(url)) as SimulatorModule;
   if (module.simulate !== undefined) return module.simulate;
   const run = simulateSystem(module.default!);
-  return (scenario, options) => withoutChanceNow(INSTEAD, () => run(scenario, options));
+  return (scenario, options) =>
+    runDeterministically(REPLACEMENT_HINT, () => run(scenario, options));
 }

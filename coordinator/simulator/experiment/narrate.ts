@@ -1,5 +1,5 @@
 /**
- * The steps of a simulated run in words: who sent what to whom, what each knew, which fault struck.
+ * Formats simulation steps as a human-readable trace.
  *
  * @module
  */
@@ -7,66 +7,66 @@ import { quote } from "../../../robots/engine/format.ts";
 import { describeRule } from "../../../robots/faults/describe.ts";
 import type { FaultPlan } from "../../../robots/faults/plan.ts";
 import { ranges } from "../../ui/terminal/printable.ts";
-import type { Passed, SimulationStep } from "../world/step.ts";
+import type { MessageStep, SimulationStep } from "../world/step.ts";
 import { robotName } from "../../../robots/engine/ids.ts";
 
-/** Longest value of a system that is shown. */
+/** Messages, operations and results are truncated to this length. */
 const VALUE_CHARS_MAX = 200;
 
-/** Columns of the time, right-aligned: up to 99 s with microseconds. */
+/** Width of the timestamp column; fits 99 s at microsecond precision. */
 const TIME_COLUMNS = 10;
 
-/** Says in one line what happened, and when. */
+/** Formats a step as one timestamped line. */
 export function narrate(step: SimulationStep, plan: FaultPlan): string {
-  return `${step.atMs.toFixed(3).padStart(TIME_COLUMNS)} ms  ${told(step, plan)}`;
+  return `${step.atMs.toFixed(3).padStart(TIME_COLUMNS)} ms  ${describeStep(step, plan)}`;
 }
 
-function told(step: SimulationStep, plan: FaultPlan): string {
+function describeStep(step: SimulationStep, plan: FaultPlan): string {
   switch (step.kind) {
-    case "life-began":
-      return `${robotName(step.robot)} begins life ${step.generation}${step.knows === undefined ? "" : ` and knows ${indexes(step.knows)}`}`;
-    case "life-ended":
-      return `${robotName(step.robot)} dies: ${step.rule === undefined ? step.why : rule(step.rule, plan)}`;
+    case "generation-started":
+      return `${robotName(step.robot)} starts generation ${step.generation}${step.knows === undefined ? "" : ` and knows ${formatIndexes(step.knows)}`}`;
+    case "generation-ended":
+      return `${robotName(step.robot)} crashes: ${step.rule === undefined ? step.reason : formatRule(step.rule, plan)}`;
     case "ticked":
       return `${robotName(step.robot)} ticks`;
     case "tick-lost":
       return `${robotName(step.robot)} misses a tick`;
     case "sent":
-      return `${robotName(step.robot)} sends ${robotName(step.peer)} ${message(step)}`;
+      return `${robotName(step.robot)} sends ${robotName(step.peer)} ${formatMessage(step)}`;
     case "lost":
-      return `${way(step)} is lost: ${rule(step.rule, plan)}`;
+      return `${formatRoute(step)} is dropped: ${formatRule(step.rule, plan)}`;
     case "rejected":
-      return `${way(step)} is refused: ${rule(step.rule, plan)}`;
+      return `${formatRoute(step)} is rejected: ${formatRule(step.rule, plan)}`;
     case "overflowed":
-      return `${robotName(step.peer)}'s inbox is full: ${step.messageId} from ${robotName(step.robot)} is refused`;
+      return `${robotName(step.peer)}'s inbox is full: ${step.messageId} from ${robotName(step.robot)} is rejected`;
     case "altered":
-      return `${way(step)} is changed (${step.count}): ${rule(step.rule, plan)}`;
+      return `${formatRoute(step)} is altered (${step.count}): ${formatRule(step.rule, plan)}`;
     case "received":
       return `${robotName(step.robot)} receives ${step.messageId} from ${robotName(step.peer)}`;
     case "learned":
-      return `${robotName(step.robot)} learns and knows ${indexes(step.knows ?? [])}`;
+      return `${robotName(step.robot)} now knows ${formatIndexes(step.knows ?? [])}`;
     case "refused":
-      return `${robotName(step.robot)} refuses ${step.messageId} from ${robotName(step.peer)}: ${step.reason}`;
+      return `${robotName(step.robot)} rejects ${step.messageId} from ${robotName(step.peer)}: ${step.reason}`;
     case "operated":
-      return `${robotName(step.robot)} is asked for ${quote(step.operation, VALUE_CHARS_MAX)}: ${quote(step.result, VALUE_CHARS_MAX)}`;
+      return `${robotName(step.robot)} executes ${quote(step.operation, VALUE_CHARS_MAX)}: ${quote(step.result, VALUE_CHARS_MAX)}`;
     case "converged":
       return `${robotName(step.robot)} knows every word`;
     case "done":
-      return `${robotName(step.robot)} says that it is done`;
+      return `${robotName(step.robot)} reports done`;
     case "claimed":
-      return `${robotName(step.robot)} claims to be the winner: ${step.result}`;
+      return `${robotName(step.robot)} claims the winner key: ${step.result}`;
     case "wrote":
       return `${robotName(step.robot)} writes the file, ${step.bytes} bytes`;
     case "forgot-share":
-      return `${robotName(step.robot)} loses its share for good`;
+      return `${robotName(step.robot)} permanently loses its share`;
     case "store-forgot":
-      return "the winner channel forgets its claim";
+      return "the store loses the winner key";
     case "paused":
-      return `${robotName(step.robot)} stands still: ${rule(step.rule, plan)}`;
+      return `${robotName(step.robot)} pauses: ${formatRule(step.rule, plan)}`;
     case "resumed":
-      return `${robotName(step.robot)} goes on`;
+      return `${robotName(step.robot)} resumes`;
     case "healed":
-      return "all faults are over";
+      return "all faults end";
     case "violated":
       return `VIOLATION${step.robot < 0 ? "" : ` at ${robotName(step.robot)}`}: ${step.checker}: ${step.what}`;
     default:
@@ -74,27 +74,27 @@ function told(step: SimulationStep, plan: FaultPlan): string {
   }
 }
 
-/** What a message says. */
-function message(step: Passed): string {
+/** Formats the content of a message. */
+function formatMessage(step: MessageStep): string {
   if ("content" in step) return `${quote(step.content, VALUE_CHARS_MAX)} (${step.messageId})`;
   const { messageId, summary, update, wantsUpdate, offersUpdate, lamport } = step;
   const parts: string[] = [];
-  if (summary !== undefined) parts.push(`"I know ${indexes(summary)}"`);
-  if (wantsUpdate) parts.push('"send me what I lack"');
-  if (offersUpdate) parts.push('"ask if you lack something"');
-  if (update !== undefined) parts.push(`the words ${indexes(update)}`);
-  return `${parts.join(", ") || "nothing"} (${messageId}, stamp ${lamport})`;
+  if (summary !== undefined) parts.push(`summary ${formatIndexes(summary)}`);
+  if (wantsUpdate) parts.push("update request");
+  if (offersUpdate) parts.push("update offer");
+  if (update !== undefined) parts.push(`words ${formatIndexes(update)}`);
+  return `${parts.join(", ") || "nothing"} (${messageId}, Lamport time ${lamport})`;
 }
 
-function way({ messageId, robot, peer }: Passed): string {
+function formatRoute({ messageId, robot, peer }: MessageStep): string {
   return `${messageId} from ${robotName(robot)} to ${robotName(peer)}`;
 }
 
-function rule(index: number, { rules }: FaultPlan): string {
+function formatRule(index: number, { rules }: FaultPlan): string {
   const found = rules[index];
   return found === undefined ? `rule ${index + 1}` : `rule ${index + 1}, ${describeRule(found)}`;
 }
 
-function indexes(words: readonly number[]): string {
+function formatIndexes(words: readonly number[]): string {
   return words.length === 0 ? "nothing" : ranges(words);
 }

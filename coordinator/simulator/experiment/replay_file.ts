@@ -1,6 +1,6 @@
 /**
- * A failure as a file: everything that is needed to see it again, on any machine. Each command that finds
- * failures has a kind of its own, with its own fields in a common frame.
+ * Replay files, which contain everything needed to reproduce a failure on any machine. Each command
+ * that finds failures defines its own kind of file; all kinds share a header.
  *
  * @module
  */
@@ -9,105 +9,109 @@ import { dirname } from "node:path";
 import { z } from "zod";
 import { quote } from "../../../robots/engine/format.ts";
 import { isObject, parseJson, stringifyJson } from "../../../robots/engine/json.ts";
-import { placeOf } from "../../../robots/faults/plan_schema.ts";
+import { locateIssue } from "../../../robots/faults/plan_schema.ts";
 import { UserError } from "../../../robots/platform/user_error.ts";
 import { VERSION } from "../../../robots/platform/version.ts";
 
-/** The form of the file; a program refuses those that it does not know. */
+/** File format version. All other versions are rejected. */
 const FILE_VERSION = 2;
 
-/** Longest text of a given value that a problem quotes. */
+/** Values quoted in error messages are truncated to this length. */
 const QUOTE_CHARS_MAX = 60;
 
-/** What a file may hold, and who replays it. */
+/** The command that replays each kind of file. */
 const COMMANDS = { scenario: "hearsay sim", test: "hearsay test" } as const;
 
 const HASH_RULE = "16 hexadecimal digits";
 
-/** What every replay file has. */
-const frame = {
-  version: z.literal(FILE_VERSION, `${FILE_VERSION}, the form that this program knows`),
-  /** The program that found it: another one may go another way. */
-  hearsay: z.string("a text"),
-  /** Of the run that failed: the same program gives the same. */
+/** Fields common to all replay files. */
+const header = {
+  version: z.literal(FILE_VERSION, `${FILE_VERSION}`),
+  /** Version of hearsay that found the failure. Other versions may produce a different trace. */
+  hearsay: z.string("a string"),
+  /** Trace hash of the failing run. */
   trace: z.string(HASH_RULE).regex(/^[0-9a-f]{16}$/, HASH_RULE),
 };
 
-/** A kind of replay file. */
+/** The kind and schema of a replay file. */
 export interface ReplayFormat<T> {
   readonly kind: keyof typeof COMMANDS;
   readonly schema: z.ZodType<T>;
 }
 
-/** @param fields Besides those of the frame. */
+/**
+ * Defines a replay file format.
+ *
+ * @param fields Schemas of the fields that follow the common header.
+ */
 export function replayFormat<F extends z.ZodRawShape>(kind: keyof typeof COMMANDS, fields: F) {
   return {
     kind,
-    schema: z.strictObject({ ...frame, kind: z.literal(kind), ...fields }, "an object"),
+    schema: z.strictObject({ ...header, kind: z.literal(kind), ...fields }, "an object"),
   };
 }
 
 export type ParsedReplay<T> =
   | { readonly ok: true; readonly replay: T }
-  /** One line: the field, what it must be, what was given. */
+  /** `problem` is a one-line description of why the file is invalid. */
   | { readonly ok: false; readonly problem: string };
 
-/** Takes the content of a replay file. */
+/** Parses and validates the content of a replay file. */
 export function parseReplay<T>(text: string, { kind, schema }: ReplayFormat<T>): ParsedReplay<T> {
   let content: unknown;
   try {
-    content = upgraded(parseJson(text));
+    content = parseJson(text);
   } catch (error) {
-    return { ok: false, problem: `it is not JSON: ${(error as SyntaxError).message}` };
+    return { ok: false, problem: `invalid JSON: ${(error as SyntaxError).message}` };
   }
-  const other = isObject(content) ? content["kind"] : undefined;
-  if (other !== kind && (other === "scenario" || other === "test"))
-    return { ok: false, problem: `it is one for ${COMMANDS[other]} --replay` };
-  const parsed = schema.safeParse(content, { error: wanted });
+  if (isObject(content) && content["version"] === 1) {
+    const problem =
+      "version 1 replay files are no longer supported; rerun the seed to create a new one";
+    return { ok: false, problem };
+  }
+  const fileKind = isObject(content) ? content["kind"] : undefined;
+  if (fileKind !== kind && (fileKind === "scenario" || fileKind === "test"))
+    return { ok: false, problem: `this file is for ${COMMANDS[fileKind]} --replay` };
+  const parsed = schema.safeParse(content, { error: describeExpected });
   if (parsed.success) return { ok: true, replay: parsed.data };
   const issue = parsed.error.issues[0]!;
-  const { field, given } = placeOf(issue, content, "it");
+  const { field, given } = locateIssue(issue, content, "the file");
   const problem =
     issue.code === "unrecognized_keys"
       ? `not have the field ${quote(issue.keys[0], QUOTE_CHARS_MAX)}`
-      : `be ${issue.message}: got ${quote(given, QUOTE_CHARS_MAX)}`;
+      : `be ${issue.message}, got ${quote(given, QUOTE_CHARS_MAX)}`;
   return { ok: false, problem: `${field} must ${problem}` };
 }
 
-/** Files of the first version in today's frame. */
-function upgraded(content: unknown): unknown {
-  if (!isObject(content) || content["version"] !== 1) return content;
-  const { traceHash, ...rest } = content;
-  const kind = "scenario" in rest ? "scenario" : "test";
-  return { trace: traceHash, ...rest, version: FILE_VERSION, kind };
-}
-
-/** What a field must be, where its schema does not say it. */
-function wanted(issue: z.core.$ZodRawIssue): string {
+/** Describes the expected value of a field whose schema has no custom message. */
+function describeExpected(issue: z.core.$ZodRawIssue): string {
   if (issue.code === "invalid_type") return NOUNS[issue.expected] ?? issue.expected;
   if (issue.code === "invalid_value") return `one of ${issue.values.join(", ")}`;
   if (issue.code === "too_small") return `at least ${issue.minimum}`;
-  return issue.code === "too_big" ? `at most ${issue.maximum}` : "something else";
+  return issue.code === "too_big" ? `at most ${issue.maximum}` : "valid";
 }
 
 const NOUNS: Readonly<Record<string, string>> = {
-  string: "a text",
+  string: "a string",
   number: "a number",
-  int: "a whole number",
-  array: "a list",
+  int: "an integer",
+  array: "an array",
   object: "an object",
 };
 
-/** The content of a replay file: JSON that people can read. */
+/** Serializes a replay file as human-readable JSON. */
 export function replayText<T extends object>(
   { kind }: ReplayFormat<T>,
-  replay: Omit<T, keyof typeof frame | "kind"> & { readonly trace: string },
+  replay: Omit<T, keyof typeof header | "kind"> & { readonly trace: string },
 ): string {
-  return `${inLines({ version: FILE_VERSION, kind, hearsay: VERSION, ...replay })}\n`;
+  return `${formatJson({ version: FILE_VERSION, kind, hearsay: VERSION, ...replay })}\n`;
 }
 
-/** A field takes a line, and so does an object in a list. There may be hundreds. */
-function inLines(value: unknown, indent = ""): string {
+/**
+ * Formats JSON with one line per field and one line per object in an array, since arrays may have
+ * hundreds of objects.
+ */
+function formatJson(value: unknown, indent = ""): string {
   const deeper = `${indent}  `;
   const isList = Array.isArray(value) && value.some(isObject);
   if (!isList && !isObject(value)) return stringifyJson(value);
@@ -115,22 +119,26 @@ function inLines(value: unknown, indent = ""): string {
     ? value.map((item) => stringifyJson(item))
     : Object.entries(value)
         .filter(([, field]) => field !== undefined)
-        .map(([name, field]) => `${stringifyJson(name)}: ${inLines(field, deeper)}`);
+        .map(([name, field]) => `${stringifyJson(name)}: ${formatJson(field, deeper)}`);
   const [open, close] = isList ? "[]" : "{}";
   if (lines.length === 0) return `${open}${close}`;
   return `${open}\n${lines.map((line) => deeper + line).join(",\n")}\n${indent}${close}`;
 }
 
 /**
- * Writes a replay file, or what else tells of a run; its folder is made if only that is missing.
+ * Writes a replay file or report. Creates the parent directory if needed, but not its ancestors.
  *
- * @throws UserError when it cannot be written.
+ * @throws UserError if the file cannot be written.
  */
-export async function writeReplay(path: string, text: string, what = "replay file"): Promise<void> {
+export async function writeReplay(
+  path: string,
+  text: string,
+  description = "replay file",
+): Promise<void> {
   try {
     await mkdir(dirname(path)).catch(() => {});
     await writeFile(path, text);
   } catch (error) {
-    throw new UserError(`cannot write the ${what} ${path}: ${(error as Error).message}`);
+    throw new UserError(`cannot write the ${description} ${path}: ${(error as Error).message}`);
   }
 }

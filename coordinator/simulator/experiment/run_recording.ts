@@ -1,18 +1,18 @@
 /**
- * Turns the steps of a simulated run into what the player in coordinator/ui/web reads.
+ * Converts simulation steps to the recording format of the player in coordinator/ui/web.
  *
  * @module
  */
 import { robotName } from "../../../robots/engine/ids.ts";
 import { isPartitionRule } from "../../../robots/faults/plan.ts";
 import { BlockWriter } from "../../ui/web/block_writer.ts";
-import type { Fate } from "../../ui/web/client/fates.ts";
+import type { DeliveryOutcome } from "../../ui/web/client/delivery_outcome.ts";
 import type { Condition } from "../../ui/web/client/robots.ts";
 import type { RunBlock } from "../../ui/web/client/run.ts";
 import { PAYLOAD } from "../../ui/recording/event_recording.ts";
 import { ranges } from "../../ui/terminal/printable.ts";
 import type { Scenario } from "../world/scenario.ts";
-import type { Passed, Refused, SimulationStep } from "../world/step.ts";
+import type { MessageStep, MessageRoute, SimulationStep } from "../world/step.ts";
 
 export class RunRecording {
   readonly #scenario: Scenario;
@@ -21,7 +21,7 @@ export class RunRecording {
   readonly #conditions: Condition[];
   readonly #known: number[];
 
-  /** @param emit Takes the blocks, the last one after {@linkcode end}. */
+  /** @param emit Receives each completed block; {@linkcode end} flushes the last one. */
   constructor(scenario: Scenario, emit: (block: RunBlock) => void) {
     this.#scenario = scenario;
     this.#emit = emit;
@@ -29,14 +29,14 @@ export class RunRecording {
     this.#known = Array.from({ length: scenario.robots }, () => 0);
   }
 
-  /** Bound, to be a simulation's recorder. */
+  /** Records a step. An arrow function, so that it can be passed as the `recorder` option. */
   readonly step = (step: SimulationStep): void => {
     const atUs = Math.round(step.atMs * 1000);
     switch (step.kind) {
-      case "life-began":
+      case "generation-started":
         this.#change(atUs, step.robot, "up", step.knows?.length ?? 0);
         break;
-      case "life-ended":
+      case "generation-ended":
         this.#change(atUs, step.robot, "down", 0);
         break;
       case "learned":
@@ -57,14 +57,14 @@ export class RunRecording {
         this.#message(atUs, step.kind, step);
         break;
       case "lost":
-        this.#message(atUs, this.#isCut(step.rule) ? "cut" : "loss", step);
+        this.#message(atUs, this.#isPartition(step.rule) ? "cut" : "loss", step);
         break;
       case "rejected":
       case "overflowed":
         this.#message(atUs, "refused", step);
         break;
       case "refused":
-        // Told from the side of the receiver.
+        // In this step `robot` is the receiver, so swap the endpoints.
         this.#message(atUs, "refused", { ...step, robot: step.peer, peer: step.robot });
         break;
       case "altered":
@@ -87,17 +87,21 @@ export class RunRecording {
     this.#writer.robot(atUs, robot, condition, known);
   }
 
-  #message(atUs: number, fate: Exclude<Fate, "under way">, step: Passed | Refused): void {
+  #message(
+    atUs: number,
+    outcome: Exclude<DeliveryOutcome, "in flight">,
+    step: MessageStep | MessageRoute,
+  ): void {
     const { robot, peer } = step;
-    const [from, to] = fate === "received" ? [peer, robot] : [robot, peer];
-    this.#writer.message(atUs, fate, step.messageId, {
+    const [from, to] = outcome === "received" ? [peer, robot] : [robot, peer];
+    this.#writer.message(atUs, outcome, step.messageId, {
       src: robotName(from),
       dest: robotName(to),
       body: () => bodyOf(step),
     });
   }
 
-  #isCut(rule: number): boolean {
+  #isPartition(rule: number): boolean {
     return isPartitionRule(this.#scenario.plan.rules[rule]!);
   }
 
@@ -107,8 +111,8 @@ export class RunRecording {
   }
 }
 
-/** A message as JSON, for the diagram and its search. */
-function bodyOf(step: Passed | Refused): string {
+/** Serializes a message as JSON for display and search in the sequence diagram. */
+function bodyOf(step: MessageStep | MessageRoute): string {
   if (!("lamport" in step)) return JSON.stringify("content" in step ? step.content : null);
   const { summary, update, wantsUpdate } = step;
   const type = update !== undefined ? PAYLOAD : wantsUpdate ? "request" : "summary";

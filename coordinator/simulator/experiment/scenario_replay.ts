@@ -1,5 +1,5 @@
 /**
- * Replay files of failing scenarios.
+ * Replay file format for failing scenarios.
  *
  * @module
  */

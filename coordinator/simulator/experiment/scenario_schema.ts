@@ -1,5 +1,5 @@
 /**
- * Takes scenarios from files: everything that the simulator relies on is checked.
+ * Validation of scenarios read from files.
  *
  * @module
  */
@@ -9,15 +9,15 @@ import { planSchema } from "../../../robots/faults/plan_schema.ts";
 import { WORD_STRATEGIES } from "../world/scenario.ts";
 import { ROBOTS_MAX, VIRTUAL_MS_MAX, WORDS_MAX } from "./limits.ts";
 
-/** Sizes beyond which nothing changes any more. */
+/** Upper bound for counts; larger values make no practical difference. */
 const COUNT_MAX = 1_000_000;
 
-/** Latencies have the resolution of the simulator: a microsecond. */
+/** One microsecond, the simulator's time resolution. */
 const LATENCY_MS_MIN = 0.001;
 
-/** Every message of these schemas completes "<field> must be". */
-function whole(min: number, max: number): z.ZodNumber {
-  const required = `a whole number from ${min} to ${max}`;
+/** Each schema message completes the sentence "<field> must be ...". */
+function integer(min: number, max: number): z.ZodNumber {
+  const required = `an integer from ${min} to ${max}`;
   return z.number(required).int(required).min(min, required).max(max, required);
 }
 
@@ -27,35 +27,35 @@ function timeMs(min: number): z.ZodNumber {
 }
 
 const skippedTick = z
-  .strictObject({ robot: whole(0, ROBOTS_MAX), tick: whole(0, COUNT_MAX) }, "an object")
+  .strictObject({ robot: integer(0, ROBOTS_MAX), tick: integer(0, COUNT_MAX) }, "an object")
   .readonly();
 
 export const scenarioSchema = z
   .strictObject(
     {
-      system: z.string("a text").min(1, "secret or the file of a system"),
-      seed: z.string("a text"),
-      robots: whole(1, ROBOTS_MAX),
-      words: whole(1, WORDS_MAX),
-      copies: whole(1, ROBOTS_MAX),
+      system: z.string("a string").min(1, "a system name or file path"),
+      seed: z.string("a string"),
+      robots: integer(1, ROBOTS_MAX),
+      words: integer(1, WORDS_MAX),
+      copies: integer(1, ROBOTS_MAX),
       exchange: z.enum(EXCHANGES, `one of ${EXCHANGES.join(", ")}`),
       strategy: z.enum(WORD_STRATEGIES, `one of ${WORD_STRATEGIES.join(", ")}`).exactOptional(),
-      fanout: whole(1, COUNT_MAX),
+      fanout: integer(1, COUNT_MAX),
       gossipMs: timeMs(1),
       quietMs: timeMs(0),
-      inboxMax: whole(1, COUNT_MAX),
+      inboxMax: integer(1, COUNT_MAX),
       latencyMs: timeMs(LATENCY_MS_MIN),
       latencyJitterMs: timeMs(0),
       synchronous: z.boolean("true or false"),
       plan: planSchema,
       faultsMs: timeMs(0),
-      convergenceRoundsMax: whole(0, COUNT_MAX),
-      skippedTicks: z.array(skippedTick, "a list").readonly().exactOptional(),
+      convergenceRoundsMax: integer(0, COUNT_MAX),
+      skippedTicks: z.array(skippedTick, "an array").readonly().exactOptional(),
     },
     "an object",
   )
   .refine(({ copies, robots }) => copies <= robots, {
     path: ["copies"],
-    error: "at most as many as robots",
+    error: "at most the number of robots",
   })
   .readonly();

@@ -1,20 +1,20 @@
 /**
- * Which seeds a sweep runs: `7`, or `1..60000` with both ends.
+ * Seed ranges for sweeps, such as `7` or `1..60000` (inclusive).
  *
  * @module
  */
 
-/** Whole numbers from `first` to `last`, both included. */
+/** An inclusive range of integers. */
 export interface SeedRange {
   readonly first: number;
   readonly last: number;
 }
 
-/** Highest seed: the whole numbers up to here are exact. */
+/** Highest seed; larger integers lose precision. */
 export const SEED_MAX = Number.MAX_SAFE_INTEGER;
 
 /**
- * Reads a range; `undefined` when it is none, or runs backwards.
+ * Parses a seed range. Returns `undefined` if the range is malformed or descending.
  *
  * @example
  * ```ts
@@ -28,7 +28,7 @@ export function parseSeeds(text: string): SeedRange | undefined {
   return first <= last && last <= SEED_MAX ? { first, last } : undefined;
 }
 
-/** As it is typed. */
+/** Formats a range in command-line syntax. */
 export function describeSeeds({ first, last }: SeedRange): string {
   return first === last ? `${first}` : `${first}..${last}`;
 }

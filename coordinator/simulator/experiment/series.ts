@@ -1,22 +1,24 @@
 /**
- * Many runs of one kind: what is the same in all of them, and what each seed decides.
+ * Derives per-seed scenarios from a base scenario.
  *
  * @module
  */
 import type { Scenario } from "../world/scenario.ts";
 import { type Adjustable, swarmScenario } from "../world/swarm.ts";
 
-/** Runs that differ only by their seed and by what is drawn from it. */
+/** A set of runs that differ only in their seed and the values derived from it. */
 export interface Series {
   readonly base: Scenario;
-  /** The one seed of all runs. Absent: each has its own number. */
+  /** Fixed seed for all runs. By default, each run uses its number as the seed. */
   readonly seed?: string;
-  /** Draw faults from each seed; what is named here stays as it is in `base`. Absent: no. */
+  /** Enables swarm testing. Settings listed in `fixed` keep their values from `base`. */
   readonly swarm?: { readonly fixed: readonly Adjustable[] };
 }
 
-/** The scenario of one seed. */
+/** Returns the scenario for a seed number. */
 export function scenarioOf({ base, seed, swarm }: Series, number: number): Scenario {
-  const own = seed ?? String(number);
-  return swarm === undefined ? { ...base, seed: own } : swarmScenario(base, own, swarm.fixed);
+  const runSeed = seed ?? String(number);
+  return swarm === undefined
+    ? { ...base, seed: runSeed }
+    : swarmScenario(base, runSeed, swarm.fixed);
 }

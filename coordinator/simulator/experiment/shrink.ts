@@ -1,6 +1,6 @@
 /**
- * Shrinking scenarios: fewer rules, robots, words and ticks, simpler rules and less time, one step at a
- * time, each kept if the same checker still objects. Pure but for the callback, and deterministic.
+ * Shrinks failing scenarios by reducing rules, robots, words, ticks and duration. A reduction is
+ * kept if the same checker still fails. Deterministic, with no side effects except the callbacks.
  *
  * @module
  */
@@ -8,11 +8,11 @@ import type { Rule } from "../../../robots/faults/plan.ts";
 import type { Violation } from "../invariants/checker.ts";
 import type { SimulationOutcome } from "../world/outcome.ts";
 import { DEFAULT_SCENARIO, type Scenario, type SkippedTick } from "../world/scenario.ts";
-import { firstThatFails, minimal, smallerNumbers, type Trials } from "./delta_debugging.ts";
-import { type Shrunk, shrinking, type ShrinkOptions } from "./shrinking.ts";
+import { firstThatFails, minimize, smallerNumbers, type Trials } from "./delta_debugging.ts";
+import { type Shrunk, searchSmaller, type ShrinkOptions } from "./shrinking.ts";
 import { simplerRules, withRobots, withTicks } from "./simpler_rules.ts";
 
-/** A scenario, the violation that it is known by, and the hash of its run. */
+/** A failing scenario with its violation and trace hash. */
 interface FailingScenario {
   readonly scenario: Scenario;
   readonly violation: Violation;
@@ -21,20 +21,20 @@ interface FailingScenario {
 
 export type ShrunkScenario = Shrunk<FailingScenario>;
 
-/** Scenarios that are run for one shrinking: some seconds with ten robots. */
+/** Maximum number of candidates per shrink; takes a few seconds with ten robots. */
 export const SHRINK_ATTEMPTS_MAX = 2000;
 
 /**
- * Other seeds that are tried for a smaller world: with fewer robots everything that is drawn is drawn
- * anew, so that a rare failure seldom stays with its seed.
+ * Extra seeds to try for each smaller candidate. Removing robots changes the random choices, so a
+ * rare failure seldom reproduces with its original seed.
  */
 const OTHER_SEEDS = 20;
 
-/** Rounds through all steps: each but the last has made something smaller. */
+/** Maximum number of passes over the shrinking steps. */
 const ROUNDS_MAX = 20;
 
-/** How robots and their network usually are, and the network without chance. */
-const USUAL = {
+/** Simplest settings: the defaults, without latency jitter. */
+const SIMPLEST_SETTINGS = {
   exchange: DEFAULT_SCENARIO.exchange,
   inboxMax: DEFAULT_SCENARIO.inboxMax,
   quietMs: DEFAULT_SCENARIO.quietMs,
@@ -43,14 +43,16 @@ const USUAL = {
   synchronous: false,
 } as const;
 
-/** Ticks that are looked at one by one; in a larger world leaving some out makes nothing clearer. */
+/**
+ * Tick removal is skipped above this many ticks, where it would not make the trace readable anyway.
+ */
 const TICKS_MAX = 4000;
 
 /**
- * Makes a failing scenario as small as it can, so that the checker that objected first still does. Yields
- * scenarios and wants to know how each went, beginning with `scenario` itself.
+ * Minimizes a scenario while the checker that failed first keeps failing. Yields scenarios to run,
+ * starting with `scenario` itself, and receives their outcomes.
  *
- * @returns `undefined` when `scenario` does not fail.
+ * @returns `undefined` if `scenario` does not fail.
  */
 export function* shrink(
   scenario: Scenario,
@@ -60,7 +62,7 @@ export function* shrink(
   const [violation] = outcome.violations;
   if (violation === undefined) return undefined;
   const mayEndEarly = endedEarly(scenario, outcome);
-  const search = shrinking(
+  const search = searchSmaller(
     { scenario, violation, trace: outcome.traceHash },
     (best) => new ScenarioTrials(best, mayEndEarly).all(),
     { attemptsMax: SHRINK_ATTEMPTS_MAX, ...limits },
@@ -79,8 +81,8 @@ export function* shrink(
 }
 
 /**
- * Whether a run was over before its patience was. Then smaller ones may end soon after the violation. One
- * that says what a run has not come to is true of every run that is cut short.
+ * Returns whether a run ended before its convergence deadline. Only such runs may be truncated just
+ * after the violation, because any truncated run would trivially reproduce a liveness violation.
  */
 function endedEarly(
   { faultsMs, gossipMs, convergenceRoundsMax }: Scenario,
@@ -89,7 +91,7 @@ function endedEarly(
   return virtualMs < faultsMs + gossipMs * Math.max(1, convergenceRoundsMax);
 }
 
-/** What to try instead of a failing scenario. */
+/** Generates smaller candidates for a failing scenario. */
 class ScenarioTrials {
   readonly #failing: () => FailingScenario;
   readonly #mayEndEarly: boolean;
@@ -106,7 +108,7 @@ class ScenarioTrials {
   }
 
   *all(): Trials<Scenario> {
-    // First a small world, as long as any seed will do; then what depends on the seed.
+    // Reduce the size first, trying several seeds; then make the seed-specific reductions.
     yield* this.#untilStable(() => [this.#dropRules(OTHER_SEEDS), this.#shrinkWorld(OTHER_SEEDS)]);
     yield* this.#untilStable(() => [
       this.#endEarlier(),
@@ -132,11 +134,11 @@ class ScenarioTrials {
   }
 
   *#dropRules(otherSeeds: number): Trials<Scenario> {
-    yield* minimal(this.#best.plan.rules, (rules) => {
+    yield* minimize(this.#best.plan.rules, (rules) => {
       const candidate = this.#withRules(rules);
-      // Without rules there is no phase of faults.
-      const calm = rules.length === 0 ? [{ ...candidate, faultsMs: 0 }] : [];
-      return [...calm, candidate].flatMap((each) => this.#withSeeds(each, otherSeeds));
+      // A plan without rules needs no fault phase.
+      const faultFree = rules.length === 0 ? [{ ...candidate, faultsMs: 0 }] : [];
+      return [...faultFree, candidate].flatMap((each) => this.#withSeeds(each, otherSeeds));
     });
   }
 
@@ -156,10 +158,11 @@ class ScenarioTrials {
     yield* smaller("fanout");
   }
 
-  /** Puts settings back that have nothing to do with it. */
+  /** Resets settings that do not affect the failure. */
   *#simplifySettings(): Trials<Scenario> {
-    for (const [name, usual] of Object.entries(USUAL)) {
-      if (this.#best[name as keyof typeof USUAL] !== usual) yield { ...this.#best, [name]: usual };
+    for (const [name, simplest] of Object.entries(SIMPLEST_SETTINGS)) {
+      if (this.#best[name as keyof typeof SIMPLEST_SETTINGS] !== simplest)
+        yield { ...this.#best, [name]: simplest };
     }
   }
 
@@ -193,7 +196,7 @@ class ScenarioTrials {
     return { ...this.#best, plan: { ...this.#best.plan, rules } };
   }
 
-  /** Leaves out ticks of the robots that do not matter. */
+  /** Removes ticks that are not needed to reproduce the failure. */
   *#dropTicks(): Trials<Scenario> {
     const { robots, faultsMs, gossipMs, convergenceRoundsMax, skippedTicks = [] } = this.#best;
     const endMs = faultsMs + (this.#mayEndEarly ? convergenceRoundsMax * gossipMs : 0);
@@ -205,10 +208,10 @@ class ScenarioTrials {
     }));
     const skipped = new Set(skippedTicks.map(tickName));
     const kept = all.filter((tick) => !skipped.has(tickName(tick)));
-    yield* minimal(kept, (left) => {
+    yield* minimize(kept, (left) => {
       const names = new Set(left.map(tickName));
-      const leftOut = all.filter((tick) => !names.has(tickName(tick)));
-      return [withTicks(this.#best, leftOut)];
+      const omitted = all.filter((tick) => !names.has(tickName(tick)));
+      return [withTicks(this.#best, omitted)];
     });
   }
 }

@@ -1,7 +1,6 @@
 /**
- * Shrinking, whatever it is that fails: one candidate after the other is run, and each that fails in the
- * same way takes the place of what it came from. What to try is said by `shrink.ts` for scenarios of the
- * simulator, and by the workbench for tests.
+ * Generic shrinking loop: runs candidates in turn and keeps each one that fails in the same way.
+ * Candidates come from `shrink.ts` for simulator scenarios and from the workbench for tests.
  *
  * @module
  */
@@ -9,39 +8,39 @@ import { createHash } from "node:crypto";
 import { stringifyJson } from "../../../robots/engine/json.ts";
 import type { Trials } from "./delta_debugging.ts";
 
-/** A failure, and how many candidates were run to find it. */
+/** A shrunk failure and the number of candidates run to find it. */
 export type Shrunk<Failure> = Failure & { readonly attempts: number };
 
 export interface ShrinkOptions<Failure> {
-  /** Candidates that are run at most. */
+  /** Maximum number of candidates to run. */
   readonly attemptsMax: number;
-  /** Whether time is up: then what was found so far is the result. */
-  readonly isLate?: () => boolean;
-  /** Told of each smaller failure. */
+  /** Returns true to stop early with the smallest failure so far. */
+  readonly shouldStop?: () => boolean;
+  /** Called whenever a smaller failure is found. */
   readonly onSmaller?: (shrunk: Shrunk<Failure>) => void;
 }
 
 /**
- * Looks for a smaller failure. Yields candidates, none of them twice, and wants to know how each fails;
- * `undefined` when it does not, or in another way.
+ * Searches for a smaller failure. Yields each distinct candidate once and receives its failure, or
+ * `undefined` if the candidate passed or failed differently.
  *
- * @param trialsFrom What to try; it is given the smallest failure so far.
+ * @param trialsFrom Generates candidates, given a getter for the smallest failure so far.
  */
-export function* shrinking<Candidate, Failure extends object>(
+export function* searchSmaller<Candidate, Failure extends object>(
   failure: Failure,
   trialsFrom: (best: () => Failure) => Trials<Candidate>,
-  { attemptsMax, isLate = () => false, onSmaller = () => {} }: ShrinkOptions<Failure>,
+  { attemptsMax, shouldStop = () => false, onSmaller = () => {} }: ShrinkOptions<Failure>,
 ): Generator<Candidate, Shrunk<Failure>, Failure | undefined> {
   let best = failure;
   let attempts = 0;
   const tried = new Set<string>();
   const trials = trialsFrom(() => best);
   let next = trials.next();
-  while (next.done !== true && attempts < attemptsMax && !isLate()) {
-    const name = nameOf(next.value);
+  while (next.done !== true && attempts < attemptsMax && !shouldStop()) {
+    const key = fingerprint(next.value);
     let smaller: Failure | undefined;
-    if (!tried.has(name)) {
-      tried.add(name);
+    if (!tried.has(key)) {
+      tried.add(key);
       attempts += 1;
       smaller = yield next.value;
     }
@@ -54,27 +53,30 @@ export function* shrinking<Candidate, Failure extends object>(
   return { ...best, attempts };
 }
 
-/** Carries on what asks questions, with answers that are there at once. */
-export function answered<Question, Answer, Result>(
-  asking: Generator<Question, Result, Answer>,
-  answer: (question: Question) => Answer,
+/** Runs a generator to completion synchronously, passing each yielded value to `respond`. */
+export function driveSync<Request, Response, Result>(
+  generator: Generator<Request, Result, Response>,
+  respond: (request: Request) => Response,
 ): Result {
-  let next = asking.next();
-  while (next.done !== true) next = asking.next(answer(next.value));
+  let next = generator.next();
+  while (next.done !== true) next = generator.next(respond(next.value));
   return next.value;
 }
 
-/** {@linkcode answered} with answers that take a while. */
-export async function answeredLater<Question, Answer, Result>(
-  asking: Generator<Question, Result, Answer>,
-  answer: (question: Question) => Promise<Answer>,
+/** Asynchronous version of {@linkcode driveSync}. */
+export async function driveAsync<Request, Response, Result>(
+  generator: Generator<Request, Result, Response>,
+  respond: (request: Request) => Promise<Response>,
 ): Promise<Result> {
-  let next = asking.next();
-  while (next.done !== true) next = asking.next(await answer(next.value));
+  let next = generator.next();
+  while (next.done !== true) next = generator.next(await respond(next.value));
   return next.value;
 }
 
-/** Short, because a test may have a hundred thousand operations. */
-function nameOf(candidate: unknown): string {
+/**
+ * Hashes a candidate for deduplication. Full keys would be too large: a test may have 100,000
+ * operations.
+ */
+function fingerprint(candidate: unknown): string {
   return createHash("sha256").update(stringifyJson(candidate)).digest("base64");
 }

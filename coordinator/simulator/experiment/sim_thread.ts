@@ -1,5 +1,5 @@
 /**
- * A worker thread that simulates, as the main thread sees it.
+ * Main-thread handle for a simulation worker.
  *
  * @module
  */
@@ -7,24 +7,28 @@ import { Worker } from "node:worker_threads";
 import { type Report, SIGNAL, type Task, type WorkerSettings } from "./task.ts";
 
 export interface SimThreadOptions {
-  /** A module that exports `simulate`, or by default a system. Absent: the secret. */
+  /**
+   * A module that exports `simulate` or has a system as its default export.
+   *
+   * @default the secret simulation
+   */
   readonly simulator?: URL | undefined;
-  /** Heap that one simulation may need, MiB. Absent: as much as Node gives. */
+  /** Heap size needed by one simulation, in MiB. The worker gets at least 4,096 MiB. */
   readonly heapMb?: number | undefined;
 }
 
-/** A thread ended by itself: memory ran out, or there is a bug. */
-export class ThreadDied extends Error {
-  override readonly name = "ThreadDied";
+/** A worker thread exited before finishing its task, for example because it ran out of memory. */
+export class WorkerExitError extends Error {
+  override readonly name = "WorkerExitError";
 }
 
 /**
- * Young objects in MiB. Most of what a simulation makes dies at once: with room for more of it the
- * collector copies less.
+ * Size of V8's young generation, in MiB. Most simulation objects are short-lived, so a larger size
+ * reduces copying during garbage collection.
  */
 const YOUNG_MB = 96;
 
-/** Not below what Node gives anyway. */
+/** Minimum heap limit, matching Node's default. */
 const HEAP_MB_MIN = 4096;
 
 export class SimThread {
@@ -32,7 +36,7 @@ export class SimThread {
   readonly #signals = new Int32Array(new SharedArrayBuffer(8));
   #waiting: { onReport: (report: Report) => void; reject: (error: Error) => void } | undefined;
   #reason: string | undefined;
-  #isOver = false;
+  #hasExited = false;
 
   constructor({ simulator, heapMb = 0 }: SimThreadOptions = {}) {
     const settings: WorkerSettings = {
@@ -48,23 +52,23 @@ export class SimThread {
     });
     this.#worker.on("message", (report: Report) => this.#waiting?.onReport(report));
     this.#worker.on("error", (error) => (this.#reason ??= String(error).split("\n", 1)[0]!));
-    this.#worker.on("exit", () => this.#died());
+    this.#worker.on("exit", () => this.#onExit());
   }
 
-  /** Seeds done of the present task; 0 between tasks. */
+  /** Number of seeds completed in the current task; 0 between tasks. */
   get done(): number {
     return Atomics.load(this.#signals, SIGNAL.done);
   }
 
   /**
-   * Has a task done, one at a time.
+   * Runs a task on the worker. Only one task may be pending at a time.
    *
-   * @throws ThreadDied (as rejection) when the thread ends before it has answered.
+   * @throws WorkerExitError (as a rejection) if the thread exits before responding.
    */
   perform<K extends Task["kind"]>(
     task: Extract<Task, { readonly kind: K }>,
   ): Promise<Extract<Report, { readonly kind: K }>> {
-    if (this.#isOver) return Promise.reject(new ThreadDied(this.#reason));
+    if (this.#hasExited) return Promise.reject(new WorkerExitError(this.#reason));
     return new Promise((resolve, reject) => {
       this.#waiting = {
         reject,
@@ -78,21 +82,21 @@ export class SimThread {
     });
   }
 
-  /** Asks it to answer after the present seed. */
+  /** Asks the worker to stop and report after the current seed. */
   stop(): void {
     Atomics.store(this.#signals, SIGNAL.stop, 1);
   }
 
-  /** Ends it at once, whatever it does. Idempotent. */
-  async end(): Promise<void> {
-    this.#reason ??= "it was ended";
+  /** Terminates the worker immediately. Idempotent. */
+  async terminate(): Promise<void> {
+    this.#reason ??= "worker was terminated";
     await this.#worker.terminate();
   }
 
-  #died(): void {
-    this.#isOver = true;
-    this.#reason ??= "it ended";
-    this.#waiting?.reject(new ThreadDied(this.#reason));
+  #onExit(): void {
+    this.#hasExited = true;
+    this.#reason ??= "worker exited";
+    this.#waiting?.reject(new WorkerExitError(this.#reason));
     this.#waiting = undefined;
   }
 }

@@ -1,5 +1,5 @@
 /**
- * Fault plans that are easier to understand than a given one, to be tried one after the other. Pure.
+ * Generates simplified fault plans as shrinking candidates.
  *
  * @module
  */
@@ -9,18 +9,18 @@ import { robotName } from "../../../robots/engine/ids.ts";
 import type { Scenario } from "../world/scenario.ts";
 import { firstThatFails, type Trials } from "./delta_debugging.ts";
 
-/** A rule by its fields, whatever its kind. */
+/** A rule of any kind, viewed as a plain record. */
 type Fields = Readonly<Record<string, unknown>>;
 
-/** Fields of which 1 is the simplest value. */
+/** Fields whose simplest value is 1. */
 const COUNTS = ["rate", "enterRate", "leaveRate", "lossRate", "copies", "bytes", "times"];
 
-/** Windows are narrowed down to this. */
+/** Smallest step by which a rule's time window is narrowed. */
 const WINDOW_MS_MIN = 10;
 
 /**
- * `scenario` with the first `robots` of its robots. Rules that were about others alone are left out,
- * and so are ticks.
+ * Restricts `scenario` to its first `robots` robots, dropping rules and skipped ticks that apply
+ * only to the removed robots.
  */
 export function withRobots(scenario: Scenario, robots: number): Scenario {
   const names = new Set<string>(Array.from({ length: robots }, (_, index) => robotName(index)));
@@ -36,7 +36,7 @@ export function withRobots(scenario: Scenario, robots: number): Scenario {
   );
 }
 
-/** `scenario` with these ticks left out, and no others. */
+/** Returns a copy of `scenario` with its skipped ticks replaced. */
 export function withTicks(
   scenario: Scenario,
   skipped: NonNullable<Scenario["skippedTicks"]>,
@@ -46,22 +46,22 @@ export function withTicks(
 }
 
 /**
- * Tries each rule in simpler forms and in shorter windows, one change after the other.
+ * Tries simpler forms and shorter time windows for each rule, one change at a time.
  *
- * @param rulesOf Those of the smallest failure so far.
- * @param endMs When all rules have ended, as far as it matters.
- * @param withRules What to try with other rules.
+ * @param rulesOf Returns the rules of the smallest failure so far.
+ * @param endMs Returns the end of the fault phase.
+ * @param withRules Builds a candidate from modified rules.
  */
 export function* simplerRules<C>(
   rulesOf: () => readonly Rule[],
   endMs: () => number,
   withRules: (rules: readonly Rule[]) => C,
 ): Trials<C> {
-  const ways = [simplerForms, (rule: Rule) => narrowerWindows(rule, endMs())];
+  const strategies = [simplerForms, (rule: Rule) => narrowerWindows(rule, endMs())];
   for (let index = 0; index < rulesOf().length; index++) {
-    for (const simpler of ways) {
+    for (const simpler of strategies) {
       let found = true;
-      // Takes the first that will do, and goes on from there.
+      // Greedy search: accept the first variant that still fails, then simplify it further.
       while (found) {
         const rules = rulesOf();
         const changed = Array.from(simpler(rules[index]!), (rule) => rules.with(index, rule));
@@ -71,22 +71,28 @@ export function* simplerRules<C>(
   }
 }
 
-/** Simpler forms of a rule: without an optional field, with counts and rates of 1, about fewer robots. */
+/**
+ * Yields variants of a rule with one optional field removed, one count or rate set to 1, or one
+ * robot removed.
+ */
 function* simplerForms(rule: Rule): Generator<Rule> {
   const fields = rule as unknown as Fields;
   for (const name of Object.keys(fields)) {
     if (name === "kind" || name === "afterMs" || name === "untilMs") continue;
     const { [name]: _, ...rest } = fields;
-    yield* valid(rest);
+    yield* parseRule(rest);
   }
   for (const name of COUNTS) {
     if (typeof fields[name] === "number" && fields[name] !== 1)
-      yield* valid({ ...fields, [name]: 1 });
+      yield* parseRule({ ...fields, [name]: 1 });
   }
   for (const name of robotsOf(rule)) yield* withNames(rule, (other) => other !== name);
 }
 
-/** The rule in shorter windows: halves first, then smaller and smaller pieces cut off at both ends. */
+/**
+ * Yields variants of a rule with its window trimmed at either end: by half, then a quarter, and so
+ * on.
+ */
 function* narrowerWindows(rule: Rule, endMs: number): Generator<Rule> {
   const { afterMs = 0 } = rule;
   const untilMs = Math.min(rule.untilMs ?? endMs, endMs);
@@ -96,7 +102,7 @@ function* narrowerWindows(rule: Rule, endMs: number): Generator<Rule> {
   }
 }
 
-/** Every robot that a rule names, in whatever field. */
+/** Returns the robots named in any field of a rule. */
 function robotsOf(rule: Rule): string[] {
   const named = Object.entries(rule).flatMap(([name, value]: [string, unknown]) =>
     name !== "kind" && Array.isArray(value) ? (value.flat() as string[]) : [],
@@ -104,23 +110,29 @@ function robotsOf(rule: Rule): string[] {
   return [...new Set(named)];
 }
 
-/** The rule about those robots only that are `kept`; none when nobody is left in one of its lists. */
+/**
+ * Restricts a rule to the robots accepted by `kept`. Returns no rule if a robot list becomes empty.
+ */
 function withNames(rule: Rule, kept: (name: string) => boolean): Rule[] {
   const fields: Record<string, unknown> = { ...rule };
   for (const [name, value] of Object.entries(fields)) {
-    if (Array.isArray(value)) fields[name] = keep(value as readonly (string | string[])[], kept);
+    if (Array.isArray(value))
+      fields[name] = filterNames(value as readonly (string | string[])[], kept);
   }
-  return valid(fields);
+  return parseRule(fields);
 }
 
-function keep(list: readonly (string | string[])[], kept: (name: string) => boolean): unknown[] {
+function filterNames(
+  list: readonly (string | string[])[],
+  kept: (name: string) => boolean,
+): unknown[] {
   if (!list.some(Array.isArray)) return (list as readonly string[]).filter(kept);
   const groups = list as readonly string[][];
   return groups.map((group) => group.filter(kept)).filter((group) => group.length > 0);
 }
 
-/** The rule, if these fields make one. */
-function valid(fields: Fields): Rule[] {
+/** Parses `fields` as a rule; returns an empty array if they are invalid. */
+function parseRule(fields: Fields): Rule[] {
   const parsed = parsePlan({ rules: [fields] });
   return parsed.ok ? [...parsed.plan.rules] : [];
 }

@@ -1,64 +1,64 @@
 /**
- * A sweep: the same experiment with many seeds, on all cores.
+ * Runs a scenario over a range of seeds in parallel worker threads.
  *
  * @module
  */
 import type { Series } from "./series.ts";
 import { countSeeds, type SeedRange } from "./seeds.ts";
-import { SimThread, type SimThreadOptions, ThreadDied } from "./sim_thread.ts";
+import { SimThread, type SimThreadOptions, WorkerExitError } from "./sim_thread.ts";
 import { Tally, type TallyData } from "./tally.ts";
 
-/** Seeds handed to a worker at once: some tenths of a second, so that none waits for another. */
+/** Maximum seeds per chunk. A chunk takes a fraction of a second, which keeps the load balanced. */
 const CHUNK_SEEDS_MAX = 200;
 
-/** Robots simulated in one chunk: with many in a run, chunks are shorter. */
+/** Maximum total robots per chunk, so that large scenarios get fewer seeds per chunk. */
 const CHUNK_ROBOTS_MAX = 10_000;
 
-/** Chunks for each worker at least, so that all end at about the same time. */
+/** Minimum chunks per worker, so that workers finish at about the same time. */
 const CHUNKS_PER_JOB = 4;
 
-/** How long workers may take to end their present seed before they are ended anyway. */
+/** Grace period for workers to finish their current seed before they are terminated. */
 const STOP_MS = 2000;
 
-/** How often progress is told. */
+/** Interval between progress reports. */
 const PROGRESS_MS = 100;
 
 export interface SweepOptions extends SimThreadOptions {
   readonly series: Series;
   readonly seeds: SeedRange;
-  /** Worker threads, at most; never more than there is work for. */
+  /** Maximum number of worker threads. */
   readonly jobs: number;
-  /** Stops it; what was done stays done. */
+  /** Aborts the sweep. Results collected so far are returned. */
   readonly signal?: AbortSignal;
-  /** Told ten times a second how far it is. */
+  /** Called every 100 ms with the current progress. */
   readonly onProgress?: (progress: SweepProgress) => void;
 }
 
 export interface SweepProgress {
-  /** Seeds done, in whatever order. */
+  /** Number of completed seeds, including those completed out of order. */
   readonly done: number;
-  /** Runs with a violation, as far as they are in order. */
+  /** Number of failing runs in the contiguous prefix of completed seeds. */
   readonly failures: number;
   readonly elapsedMs: number;
 }
 
 export interface SweepResult {
-  /** Of all seeds from the first one to just before {@linkcode next}. */
+  /** Statistics for all seeds before {@linkcode next}. */
   readonly tally: Tally;
-  /** The first seed that is not done. Absent: all are. */
+  /** First unfinished seed; absent if the sweep completed. */
   readonly next?: number;
   readonly elapsedMs: number;
-  /** Why it did not come to its end, though nobody stopped it: one line. */
+  /** One-line error message, if a worker crash ended the sweep. */
   readonly died?: string;
 }
 
-/** Seeds that one worker has at a time. */
+/** A range of seeds assigned to one worker. */
 interface Chunk {
   readonly first: number;
   readonly count: number;
 }
 
-/** Runs every seed. */
+/** Runs all seeds and aggregates their outcomes. */
 export function sweep(options: SweepOptions): Promise<SweepResult> {
   return new Sweep(options).run();
 }
@@ -68,11 +68,11 @@ class Sweep {
   readonly #tally = new Tally();
   readonly #chunkSeeds: number;
   readonly #threads: SimThread[] = [];
-  /** Chunks that are done while an earlier one is not: only whole beginnings count. */
-  readonly #early = new Map<number, { done: number; tally: TallyData }>();
-  /** The first seed that nobody has been given. */
+  /** Chunks completed out of order, buffered until all earlier chunks finish. */
+  readonly #outOfOrder = new Map<number, { done: number; tally: TallyData }>();
+  /** First seed not yet assigned to a worker. */
   #unassigned: number;
-  /** The first seed that is not in the tally. */
+  /** First seed not yet merged into the tally. */
   #next: number;
   #died: string | undefined;
   #stopping = false;
@@ -94,17 +94,17 @@ class Sweep {
 
   async run(): Promise<SweepResult> {
     const { jobs, seeds, signal, onProgress } = this.#options;
-    const beganMs = performance.now();
-    const elapsedMs = (): number => performance.now() - beganMs;
+    const startMs = performance.now();
+    const elapsedMs = (): number => performance.now() - startMs;
     const stop = (): void => this.#stop();
     signal?.addEventListener("abort", stop);
-    const tell = (): void =>
+    const reportProgress = (): void =>
       onProgress?.({
         done: this.#done(),
         failures: this.#tally.failures,
         elapsedMs: elapsedMs(),
       });
-    const timer = setInterval(tell, PROGRESS_MS);
+    const timer = setInterval(reportProgress, PROGRESS_MS);
     try {
       const needed = Math.min(jobs, Math.ceil(countSeeds(seeds) / this.#chunkSeeds));
       if (signal?.aborted !== true) {
@@ -113,9 +113,9 @@ class Sweep {
     } finally {
       clearInterval(timer);
       signal?.removeEventListener("abort", stop);
-      await Promise.all(this.#threads.map((thread) => thread.end()));
+      await Promise.all(this.#threads.map((thread) => thread.terminate()));
     }
-    tell();
+    reportProgress();
     return {
       tally: this.#tally,
       elapsedMs: elapsedMs(),
@@ -124,24 +124,24 @@ class Sweep {
     };
   }
 
-  /** One worker's way, chunk by chunk. */
+  /** Starts a worker and feeds it chunks until none remain. */
   async #work(): Promise<void> {
     const thread = new SimThread(this.#options);
     this.#threads.push(thread);
-    for (let chunk = this.#take(); chunk !== undefined; chunk = this.#take()) {
+    for (let chunk = this.#nextChunk(); chunk !== undefined; chunk = this.#nextChunk()) {
       try {
         const { series } = this.#options;
         const { done, tally } = await thread.perform<"seeds">({ kind: "seeds", series, ...chunk });
-        this.#finished(chunk, done, tally);
+        this.#onChunkDone(chunk, done, tally);
       } catch (error) {
-        if (!(error instanceof ThreadDied)) throw error;
-        this.#lost(chunk, thread.done, error.message);
+        if (!(error instanceof WorkerExitError)) throw error;
+        this.#onWorkerExit(chunk, thread.done, error.message);
         return;
       }
     }
   }
 
-  #take(): Chunk | undefined {
+  #nextChunk(): Chunk | undefined {
     const { last } = this.#options.seeds;
     if (this.#stopping || this.#died !== undefined || this.#unassigned > last) return undefined;
     const first = this.#unassigned;
@@ -150,22 +150,23 @@ class Sweep {
     return { first, count };
   }
 
-  #finished({ first }: Chunk, done: number, tally: TallyData): void {
-    this.#early.set(first, { done, tally });
+  #onChunkDone({ first }: Chunk, done: number, tally: TallyData): void {
+    this.#outOfOrder.set(first, { done, tally });
     for (;;) {
-      const ready = this.#early.get(this.#next);
+      const ready = this.#outOfOrder.get(this.#next);
       if (ready === undefined || ready.done === 0) return;
-      this.#early.delete(this.#next);
+      this.#outOfOrder.delete(this.#next);
       this.#tally.merge(ready.tally);
       this.#next += ready.done;
     }
   }
 
-  #lost({ first, count }: Chunk, done: number, reason: string): void {
-    // A thread that we ended ourselves is no news. Others end what they have, but get no more.
+  #onWorkerExit({ first, count }: Chunk, done: number, reason: string): void {
+    // Exits during shutdown are expected. After a crash, the other workers finish their current
+    // chunks but get no more.
     if (this.#stopping) return;
     const range = `${first}..${first + count - 1}`;
-    this.#died = `the worker of seeds ${range} died at seed ${first + done}: ${reason}`;
+    this.#died = `the worker for seeds ${range} crashed at seed ${first + done}: ${reason}`;
   }
 
   #stop(): void {
@@ -173,14 +174,14 @@ class Sweep {
     this.#stopping = true;
     for (const thread of this.#threads) thread.stop();
     setTimeout(() => {
-      for (const thread of this.#threads) void thread.end();
+      for (const thread of this.#threads) void thread.terminate();
     }, STOP_MS).unref();
   }
 
   #done(): number {
     const inOrder = this.#next - this.#options.seeds.first;
-    const early = [...this.#early.values()].reduce((sum, { done }) => sum + done, 0);
-    const present = this.#threads.reduce((sum, thread) => sum + thread.done, 0);
-    return inOrder + early + present;
+    const outOfOrder = [...this.#outOfOrder.values()].reduce((sum, { done }) => sum + done, 0);
+    const inProgress = this.#threads.reduce((sum, thread) => sum + thread.done, 0);
+    return inOrder + outOfOrder + inProgress;
   }
 }

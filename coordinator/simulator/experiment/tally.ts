@@ -1,6 +1,6 @@
 /**
- * What many simulated runs add up to. Tallies can be added to each other in any grouping, so that a
- * sweep says the same with any number of workers.
+ * Aggregate statistics over simulated runs. Merging is associative, so a sweep's result does not
+ * depend on the number of workers.
  *
  * @module
  */
@@ -9,29 +9,29 @@ import type { Violation } from "../invariants/checker.ts";
 import type { SimulationOutcome } from "../world/outcome.ts";
 import type { Scenario } from "../world/scenario.ts";
 
-/** Violations that are kept: whoever has so many reads the first ones. The rest is counted. */
+/** Maximum number of violations stored. Further violations are only counted. */
 export const VIOLATIONS_KEPT_MAX = 20;
 
-/** Rounds are counted in parts of so many: fine enough for a median, few enough for a histogram. */
-const PARTS_OF_ROUND = 10;
+/** Histogram buckets per round. */
+const BUCKETS_PER_ROUND = 10;
 
-/** What a seed was caught at. */
+/** A failing seed and its first violation. */
 export interface SeedFailure {
   readonly seed: string;
   readonly violation: Violation;
 }
 
-/** Rules of one kind in all runs. */
+/** Totals for one kind of fault rule across all runs. */
 export interface RuleCount {
-  /** Runs whose plan had such a rule. */
+  /** Number of runs whose plan included this kind of rule. */
   readonly runs: number;
   readonly fired: number;
 }
 
-/** A tally as plain data, as it passes between threads. */
+/** Serializable form of a tally, for transfer between threads. */
 export interface TallyData {
   readonly runs: number;
-  /** Trace of the last run. */
+  /** Trace hash of the last run. */
   readonly trace: string;
   readonly hash: readonly [high: number, low: number];
   readonly events: number;
@@ -41,36 +41,37 @@ export interface TallyData {
   readonly done: number;
   readonly earlyDone: number;
   readonly unconverged: number;
-  /** Runs by rounds, in tenths. */
+  /** Histogram of rounds to convergence, keyed by tenths of a round. */
   readonly rounds: ReadonlyMap<number, number>;
-  /** By kind. */
+  /** Totals by rule kind. */
   readonly rules: ReadonlyMap<string, RuleCount>;
-  /** By index into the plan; means something only when all runs have the same. */
+  /** Firing counts by rule index. Meaningful only if all runs use the same plan. */
   readonly firedByIndex: readonly number[];
   readonly failures: number;
   readonly found: readonly SeedFailure[];
 }
 
-/** Rounds to convergence over all runs that came to it. */
-export interface RoundFigures {
+/** Rounds to convergence, over the runs that converged. */
+export interface RoundStats {
   readonly median: number;
   readonly p99: number;
   readonly max: number;
 }
 
 export class Tally {
-  /** Runs counted. */
   runs = 0;
   events = 0;
   messages = 0;
   payloads = 0;
   generations = 0;
-  /** Robots that said "done", and those that said it while another still lacked a word. */
+  /**
+   * Number of "done" reports. `earlyDone` counts those made while another robot was missing a word.
+   */
   done = 0;
   earlyDone = 0;
-  /** Runs in which some robot never knew every word. */
+  /** Number of runs that did not converge. */
   unconverged = 0;
-  /** Runs with a violation. */
+  /** Number of runs with a violation. */
   failures = 0;
   #trace = "";
   readonly #hash: [number, number] = [0, 0];
@@ -79,40 +80,43 @@ export class Tally {
   readonly #firedByIndex: number[] = [];
   readonly #found: SeedFailure[] = [];
 
-  /** The first violations, in the order in which they were added. */
+  /** The first violations, in insertion order. */
   get found(): readonly SeedFailure[] {
     return this.#found;
   }
 
-  /** By kind, in the order in which they were first met. */
+  /** Totals by rule kind, in order of first appearance. */
   get rules(): ReadonlyMap<string, RuleCount> {
     return this.#rules;
   }
 
-  /** By index into the plan; means something only when all runs have the same. */
+  /** Firing counts by rule index. Meaningful only if all runs use the same plan. */
   get firedByIndex(): readonly number[] {
     return this.#firedByIndex;
   }
 
-  /** Of all runs and their seeds, in any order: 16 hexadecimal digits. Of one run, its own. */
+  /**
+   * Order-independent hash of all seeds and traces, as 16 hex digits. For a single run, that run's
+   * trace hash.
+   */
   get traceHash(): string {
     if (this.runs === 1) return this.#trace;
     return this.#hash.map((half) => half.toString(16).padStart(8, "0")).join("");
   }
 
-  /** `undefined` when no run converged. */
-  get rounds(): RoundFigures | undefined {
+  /** Convergence statistics, or `undefined` if no run converged. */
+  get rounds(): RoundStats | undefined {
     if (this.#rounds.size === 0) return undefined;
     const sorted = [...this.#rounds].sort(([a], [b]) => a - b);
     const total = sorted.reduce((sum, [, count]) => sum + count, 0);
     return {
       median: quantile(sorted, total, 0.5),
       p99: quantile(sorted, total, 0.99),
-      max: sorted.at(-1)![0] / PARTS_OF_ROUND,
+      max: sorted.at(-1)![0] / BUCKETS_PER_ROUND,
     };
   }
 
-  /** Counts one run. */
+  /** Adds the outcome of one run. */
   add(scenario: Scenario, outcome: SimulationOutcome): void {
     this.runs += 1;
     this.events += outcome.events;
@@ -124,15 +128,15 @@ export class Tally {
     this.#trace = outcome.traceHash;
     this.#addHash(scenario.seed, outcome.traceHash);
     if (outcome.rounds === undefined) this.unconverged += 1;
-    else increase(this.#rounds, Math.round(outcome.rounds * PARTS_OF_ROUND), 1);
+    else increase(this.#rounds, Math.round(outcome.rounds * BUCKETS_PER_ROUND), 1);
     this.#addRules(scenario, outcome.fired);
     const [violation] = outcome.violations;
     if (violation === undefined) return;
     this.failures += 1;
-    this.#keep({ seed: scenario.seed, violation });
+    this.#recordFailure({ seed: scenario.seed, violation });
   }
 
-  /** Adds what another tally has counted, after what is here. */
+  /** Merges another tally into this one, appending its violations. */
   merge(other: TallyData): void {
     this.runs += other.runs;
     this.events += other.events;
@@ -148,7 +152,7 @@ export class Tally {
     for (const [rounds, count] of other.rounds) increase(this.#rounds, rounds, count);
     for (const [kind, { runs, fired }] of other.rules) this.#addRule(kind, runs, fired);
     for (const [index, fired] of other.firedByIndex.entries()) this.#addFired(index, fired);
-    for (const found of other.found) this.#keep(found);
+    for (const found of other.found) this.#recordFailure(found);
   }
 
   toData(): TallyData {
@@ -182,11 +186,11 @@ export class Tally {
     };
   }
 
-  #keep(found: SeedFailure): void {
+  #recordFailure(found: SeedFailure): void {
     if (this.#found.length < VIOLATIONS_KEPT_MAX) this.#found.push(found);
   }
 
-  /** A sum: the order of runs must not matter. */
+  /** Hashes are summed so that the order of runs does not matter. */
   #addHash(seed: string, traceHash: string): void {
     const text = `${seed}:${traceHash}`;
     this.#sumHash(hash32(text, 1), hash32(text, 2));
@@ -225,16 +229,16 @@ function increase(counts: Map<number, number>, key: number, by: number): void {
   counts.set(key, (counts.get(key) ?? 0) + by);
 }
 
-/** The smallest value that at least `share` of all runs do not exceed. */
+/** Returns the nearest-rank quantile of a sorted histogram, in rounds. */
 function quantile(
   sorted: readonly (readonly [number, number])[],
   total: number,
-  share: number,
+  fraction: number,
 ): number {
   let seen = 0;
   for (const [value, count] of sorted) {
     seen += count;
-    if (seen >= share * total) return value / PARTS_OF_ROUND;
+    if (seen >= fraction * total) return value / BUCKETS_PER_ROUND;
   }
   return Number.NaN;
 }

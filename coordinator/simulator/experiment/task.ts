@@ -1,5 +1,5 @@
 /**
- * What the command line asks of its worker threads, and what they answer.
+ * Messages between the main thread and simulation workers.
  *
  * @module
  */
@@ -9,7 +9,7 @@ import type { Series } from "./series.ts";
 import type { TallyData } from "./tally.ts";
 
 export type Task =
-  /** Runs `count` seeds from `first` on, or fewer when it is told to stop. */
+  /** Runs `count` seeds starting at `first`, or fewer if the stop flag is set. */
   | {
       readonly kind: "seeds";
       readonly series: Series;
@@ -18,23 +18,23 @@ export type Task =
     }
   | { readonly kind: "one"; readonly scenario: Scenario };
 
-/** Answers to a {@linkcode Task}, each of its kind. */
+/** A worker's response to the {@linkcode Task} of the same kind. */
 export type Report =
   | { readonly kind: "seeds"; readonly done: number; readonly tally: TallyData }
   | { readonly kind: "one"; readonly outcome: SimulationOutcome };
 
-/** What a worker starts with. */
+/** The `workerData` passed to a simulation worker. */
 export interface WorkerSettings {
-  /** See {@linkcode loadSimulator}. */
+  /** URL of the simulator module; see {@linkcode loadSimulator}. */
   readonly simulator: string | undefined;
-  /** Two integers between the threads: see {@linkcode SIGNAL}. */
+  /** Two integers shared between the threads, indexed by {@linkcode SIGNAL}. */
   readonly signals: SharedArrayBuffer;
 }
 
-/** Positions in the shared integers. */
+/** Indexes into the shared signal array. */
 export const SIGNAL = {
-  /** 1: stop after this seed. */
+  /** Set to 1 to stop after the current seed. */
   stop: 0,
-  /** Seeds done of the present task. */
+  /** Number of seeds completed in the current task. */
   done: 1,
 } as const;

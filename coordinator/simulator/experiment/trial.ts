@@ -1,5 +1,5 @@
 /**
- * One simulated run as an experiment sees it: also a robot that throws is a finding, with its seed.
+ * Runs one scenario and reports exceptions as violations, so that they can be shrunk and replayed.
  *
  * @module
  */
@@ -7,16 +7,16 @@ import type { SimulationOutcome } from "../world/outcome.ts";
 import type { Scenario } from "../world/scenario.ts";
 import { simulate, type SimulateOptions } from "../world/simulate.ts";
 
-/** Runs a scenario: {@linkcode simulate}, or one with a bug planted in it. */
+/** A simulator: {@linkcode simulate}, or a variant such as one with an injected bug. */
 export type Simulate = (scenario: Scenario, options?: SimulateOptions) => SimulationOutcome;
 
-/** The checker whose violation is an exception. */
+/** Checker name under which exceptions are reported. */
 export const NO_EXCEPTION = "no_exception";
 
-/** The trace of a run that did not come to its end. */
+/** Placeholder trace hash for a run that threw. */
 const NO_TRACE = "0".repeat(16);
 
-/** Runs `scenario`; what it throws becomes a violation. */
+/** Runs `scenario`, converting any exception to a violation. */
 export function trial(
   scenario: Scenario,
   run: Simulate = simulate,
@@ -25,7 +25,7 @@ export function trial(
   try {
     return run(scenario, options);
   } catch (error) {
-    const what = `nothing must be thrown: ${describe(error)}`;
+    const what = `uncaught exception: ${describe(error)}`;
     return {
       traceHash: NO_TRACE,
       events: 0,
@@ -42,12 +42,12 @@ export function trial(
   }
 }
 
-/** What was thrown, and where. */
+/** Formats an error as its first line and source location. */
 function describe(error: unknown): string {
   const [message] = String(error).split("\n", 1);
   const frames = (error instanceof Error ? error.stack : undefined)?.split("\n") ?? [];
-  const place = frames
+  const location = frames
     .map((frame) => /^ +at .*?([^/\\(]+:\d+):\d+\)?$/.exec(frame)?.[1])
     .find(Boolean);
-  return place === undefined ? message! : `${message} (${place})`;
+  return location === undefined ? message! : `${message} (${location})`;
 }

@@ -1,6 +1,6 @@
 /**
- * The program of a worker thread: simulates what it is asked for. A simulation never waits, so one
- * thread can keep one core busy and the main one stays free for people.
+ * Entry point of a simulation worker. Simulations are CPU-bound, so running them here keeps the
+ * main thread responsive.
  *
  * @module
  */
@@ -15,7 +15,7 @@ import { type Simulate, trial } from "./trial.ts";
 const { simulator, signals } = workerData as WorkerSettings;
 const shared = new Int32Array(signals);
 const program = await loadSimulator(simulator);
-/** One for all runs: a small run takes less time than the making of a wheel. */
+/** Shared by all runs, because allocating a wheel takes longer than a small run. */
 const wheel = new TimingWheel();
 const run: Simulate = (scenario, options) => program(scenario, { wheel, ...options });
 

@@ -1,6 +1,6 @@
 /**
- * The contract of checkers: they receive the steps of a run and report violations. They know the
- * contracts of the judged code but not the code itself, keep their own state, and never act.
+ * The checker interface. Checkers observe the steps of a run and report violations. They keep their
+ * own state, depend only on the contracts of the code under test, and never affect the run.
  *
  * @module
  */
@@ -10,85 +10,91 @@ import type { RobotId } from "../../../robots/engine/ids.ts";
 import type { Message } from "../../../robots/engine/message.ts";
 import type { Exchange } from "../../../robots/engine/robot.ts";
 
-/** Facts about a run that do not depend on its robots. */
-export interface Truth {
+/** The secret and settings of a run, against which robots are checked. */
+export interface GroundTruth {
   readonly robots: number;
   readonly words: readonly Uint8Array[];
   readonly exchange: Exchange;
   readonly fanout: number;
   readonly quietMs: number;
   readonly inboxMax: number;
-  /** Bytes of words that one update may carry; it carries at least one word. */
+  /** Maximum size of the words in one update. An update always has at least one word. */
   readonly updateBytesMax: number;
 }
 
-/** One robot, as its checkers see it. A live view: what is to be kept must be copied. */
+/** A live, read-only view of a robot. Checkers must copy any data they retain. */
 export interface RobotView {
-  /** From 0, below {@linkcode Truth.robots}. */
+  /** Zero-based robot index. */
   readonly index: number;
   readonly id: RobotId;
-  /** Its incarnation, from 1. */
+  /** Current generation, starting at 1. */
   readonly generation: number;
   readonly known: Bitset;
   word(index: number): Uint8Array | undefined;
-  /** The time of its own clock. */
+  /** Current reading of the robot's local clock. */
   readonly clockMs: number;
 }
 
-/** A message between robots. The robot that sent it uses the object again: copy what is kept. */
+/** A gossip message. The sender reuses the object, so copy any data you retain. */
 export type SecretMessage = Message<Bitset, readonly IndexedValue[]>;
 
-/** Where only its head matters, and whether it carries an update. */
+/** A message with an opaque summary and update. */
 export type AnyMessage = Message<unknown, unknown>;
 
-/** The result of a robot's claim of the winner channel. */
+/** Result of a robot's attempt to claim the winner key. */
 export type ClaimResult = "won" | "resumed" | "lost";
 
+/** An invariant violation found during a simulated run. */
 export interface Violation {
+  /** Name of the checker or invariant that failed. */
   readonly checker: string;
+  /** Virtual time since the start of the run, in milliseconds. */
   readonly atMs: number;
-  /** The robot it happened to, from 0; -1 when it is about all of them. */
+  /** Zero-based index of the robot or node, or -1 for a cluster-wide violation. */
   readonly robot: number;
-  /** One line: what must hold, and what happened. */
+  /** One-line description of the expected and the observed behavior. */
   readonly what: string;
 }
 
 /**
- * Watches one run. Every hook is optional and called in the order in which things happen; `atMs` is
- * true time since the run began. Must not throw and must not keep what it is shown.
+ * Observes one run. Hooks are optional and are called in event order; `atMs` is the virtual time
+ * since the start. Hooks must not throw or retain their arguments.
  */
 export interface Checker<View = RobotView, Sent = SecretMessage> {
   readonly name: string;
   readonly violations: readonly Violation[];
-  /** An incarnation begins; `robot.known` is its share. */
+  /** Called when a robot starts or restarts. At this point `robot.known` is its share. */
   generationStarted?(robot: View, atMs: number): void;
-  /** An incarnation ended: it crashed, or `panicked` because of a broken invariant. */
+  /**
+   * Called when a robot crashes. `panicked` means that the robot itself detected an invariant
+   * violation.
+   */
   generationEnded?(robot: View, panicked: boolean, atMs: number): void;
-  /** A robot is about to tick; the messages that it sends follow. */
+  /** Called before a tick, and before `sent` for any message that the tick produces. */
   ticking?(robot: View, atMs: number): void;
   ticked?(robot: View, atMs: number): void;
-  /** A robot is about to take in a message; what it sends follows. */
+  /** Called before a robot handles a message, and before `sent` for any reply. */
   receiving?(robot: View, message: Sent, atMs: number): void;
-  /** It has handled the message. */
+  /** Called after a robot has handled a message. */
   received?(robot: View, message: Sent, atMs: number): void;
-  /** A robot hands a message to the medium, while it ticks or receives. */
+  /** Called when a robot sends a message, during a tick or in reply. */
   sent?(robot: View, to: number, message: Sent, atMs: number): void;
-  /** Bytes arrived that were refused: they were no message. */
+  /** Called when a robot rejects a message that it cannot decode. */
   refused?(robot: View, atMs: number): void;
-  /** A message went into an inbox, in which `backlog` messages wait now. */
+  /** Called when a message is queued. `backlog` is the new inbox length. */
   queued?(robot: number, backlog: number, atMs: number): void;
-  /** A robot reports that it is done. */
+  /** Called when a robot reports that it is done. */
   done?(robot: View, atMs: number): void;
-  /** A robot has received the result of its claim. */
+  /** Called when a robot receives the result of its claim. */
   claimed?(robot: View, result: ClaimResult, atMs: number): void;
-  /** A robot has written the file: all of `bytes` stand in it. */
+  /** Called when a robot has written `bytes` to the output file. */
   wrote?(robot: View, bytes: Uint8Array, atMs: number): void;
-  /** A fault has deleted a robot's share for good. */
+  /** Called when a fault permanently deletes a robot's share. */
   forgot?(robot: number, atMs: number): void;
-  /** A fault has deleted the claim in the winner channel. */
+  /** Called when a fault deletes the winner key. */
   storeForgot?(atMs: number): void;
-  /** All faults have ended. */
+  /** Called when all faults have ended. */
   healed?(atMs: number): void;
-  /** The time allowed is over, or every robot is done. */
+  /** Called at the end of the run: every robot is done, or the deadline has passed. */
   ended?(robots: readonly View[], atMs: number): void;
 }

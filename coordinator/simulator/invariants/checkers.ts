@@ -1,10 +1,10 @@
 /**
- * All checkers of a run about a secret.
+ * The checkers for the secret simulation.
  *
  * @module
  */
 import { BoundedInbox } from "./bounded_inbox.ts";
-import type { AnyMessage, Checker, RobotView, Truth } from "./checker.ts";
+import type { AnyMessage, Checker, RobotView, GroundTruth } from "./checker.ts";
 import { Convergence } from "./convergence.ts";
 import { ExchangeModel } from "./exchange.ts";
 import { Immutable } from "./immutable.ts";
@@ -18,8 +18,10 @@ import { RightFile } from "./right_file.ts";
 import { SingleWinner } from "./single_winner.ts";
 import { Supervision } from "./supervision.ts";
 
-/** Fresh checkers for one run. Those that see causes come before those that see effects. */
-export function secretCheckers(truth: Truth): {
+/**
+ * Creates the checkers for one run, ordered so that root causes are reported before their symptoms.
+ */
+export function secretCheckers(truth: GroundTruth): {
   readonly all: readonly Checker[];
   readonly honesty: QuiescenceHonesty;
 } {
@@ -42,8 +44,11 @@ export function secretCheckers(truth: Truth): {
   return { all, honesty };
 }
 
-/** Those of them that need not read messages, for robots that say it in other ways. */
-export function contentFreeCheckers(truth: Truth): {
+/**
+ * Creates only the checkers that ignore message content, for robots that use a reconciliation
+ * strategy.
+ */
+export function contentFreeCheckers(truth: GroundTruth): {
   readonly all: readonly Checker<RobotView, AnyMessage>[];
   readonly honesty: QuiescenceHonesty;
 } {

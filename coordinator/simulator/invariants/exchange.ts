@@ -1,63 +1,59 @@
 /**
- * An independent model of the exchange: what a robot must send when it ticks, and how it must
- * answer a message, given what it knows. Nothing more and nothing less.
+ * Checks every message against an independent model of the gossip exchange.
  *
- * ```text
- * tick      to `fanout` different others: what it knows, and whether it wants and offers updates
- * answer    what the summary lacks, if that was wanted; and what it knows, if the summary has more
- * and that was offered; otherwise nothing
- * ```
+ * On a tick, a robot sends its summary and the request and offer flags to `fanout` distinct peers.
+ * A reply contains the words that the peer is missing, if the peer requested them, and a summary,
+ * if the peer offered words that the robot is missing. Otherwise there is no reply.
  *
- * The model uses other operations of the bitset than the robot, so that an error in one of them is
- * detected.
+ * The model uses different bitset operations than the robot, so that it also detects bitset bugs.
  *
  * @module
  */
 import type { Bitset } from "../../../robots/crdt/bitset.ts";
 import type { IndexedValue } from "../../../robots/crdt/write_once_map.ts";
 import type { RobotId } from "../../../robots/engine/ids.ts";
-import type { Checker, RobotView, SecretMessage, Truth } from "./checker.ts";
+import type { Checker, RobotView, SecretMessage, GroundTruth } from "./checker.ts";
 import { Findings, indexesOf, sameBytes, wordsOf } from "./findings.ts";
 import { robotName } from "../../../robots/engine/ids.ts";
-import { counted } from "../../../robots/engine/format.ts";
+import { pluralize } from "../../../robots/engine/format.ts";
 
-/** What framing adds to a word on the wire: an update is cut by the sum of both. */
+/** Per-word framing overhead, which counts toward the update size limit. */
 const WORD_OVERHEAD_BYTES = 14;
 
 /**
- * Of so many summaries and updates one is gone through bit by bit. All of them would cost more than
- * the exchange; and a bitset that is wrong is so again and again.
+ * Sampling interval for bit-by-bit scans of summaries and updates. Scanning all of them would
+ * dominate the run time, and bitset bugs recur often enough to be caught by sampling.
  */
 const SCANNED_EVERY = 64;
 
 const NO_ROBOT = -1;
 
 export class ExchangeModel extends Findings implements Checker {
-  readonly #truth: Truth;
+  readonly #truth: GroundTruth;
   readonly #wants: boolean;
   readonly #offers: boolean;
-  readonly #due: number;
+  readonly #exchangesPerTick: number;
   readonly #ids: (RobotId | undefined)[];
-  /** The tick, by its number, in which each robot was written to last. */
-  readonly #writtenTo: Int32Array;
+  /** For each robot, the number of the last tick in which it was chosen as a peer. */
+  readonly #lastContactTick: Int32Array;
   #tick = 0;
   #summaries = 0;
   #updates = 0;
-  /** The robot that acts, and how many messages it has sent. */
+  /** The robot currently ticking or receiving; `#sent` counts its messages in this step. */
   #actor = NO_ROBOT;
   #sent = 0;
-  /** The message that it answers; `undefined` while it ticks. */
+  /** The message being handled; `undefined` during a tick. */
   #message: SecretMessage | undefined;
 
-  constructor(truth: Truth) {
+  constructor(truth: GroundTruth) {
     super("exchange");
     const { robots, exchange, fanout } = truth;
     this.#truth = truth;
     this.#wants = exchange !== "push";
     this.#offers = exchange !== "pull";
-    this.#due = fanout < robots - 1 ? fanout : robots - 1;
+    this.#exchangesPerTick = fanout < robots - 1 ? fanout : robots - 1;
     this.#ids = Array.from({ length: robots });
-    this.#writtenTo = new Int32Array(robots);
+    this.#lastContactTick = new Int32Array(robots);
   }
 
   generationStarted({ index, id }: RobotView): void {
@@ -77,9 +73,9 @@ export class ExchangeModel extends Findings implements Checker {
 
   ticked({ index }: RobotView, atMs: number): void {
     this.#actor = NO_ROBOT;
-    if (this.#sent === this.#due) return;
-    const what = `must begin ${counted(this.#due, "exchange")} at a tick: began ${this.#sent}`;
-    this.#object(index, what, atMs);
+    if (this.#sent === this.#exchangesPerTick) return;
+    const problem = `must start ${pluralize(this.#exchangesPerTick, "exchange")} per tick, but started ${this.#sent}`;
+    this.#fail(index, problem, atMs);
   }
 
   receiving({ index }: RobotView, message: SecretMessage, atMs: number): void {
@@ -98,123 +94,125 @@ export class ExchangeModel extends Findings implements Checker {
     const { summary } = message;
     if (summary === undefined || message.from === this.#ids[robot.index]) return;
     if (message.wantsUpdate && robot.known.exceeds(summary)) {
-      this.#object(robot.index, `must send what ${message.from} lacks: is silent`, atMs);
+      this.#fail(robot.index, `did not send the words that ${message.from} requested`, atMs);
     } else if (message.offersUpdate && summary.nextBeyond(robot.known, 0) >= 0) {
-      this.#object(robot.index, `must ask ${message.from} for what it lacks: is silent`, atMs);
+      this.#fail(robot.index, `did not request the words that ${message.from} offered`, atMs);
     }
   }
 
   sent(robot: RobotView, to: number, message: SecretMessage, atMs: number): void {
     this.#sent += 1;
-    const fault = this.#faultOf(robot, to, message);
-    if (fault !== undefined) this.#object(robot.index, fault, atMs);
+    const problem = this.#checkMessage(robot, to, message);
+    if (problem !== undefined) this.#fail(robot.index, problem, atMs);
   }
 
-  #faultOf(robot: RobotView, to: number, message: SecretMessage): string | undefined {
-    if (robot.index !== this.#actor) return "must send only while it ticks or takes in a message";
-    const question = this.#message;
-    if (question === undefined) return this.#faultOfBeginning(robot, to, message);
-    return this.#faultOfAnswer(robot, to, message, question);
+  #checkMessage(robot: RobotView, to: number, message: SecretMessage): string | undefined {
+    if (robot.index !== this.#actor) return "sent a message outside a tick or message handler";
+    const request = this.#message;
+    if (request === undefined) return this.#checkRequest(robot, to, message);
+    return this.#checkReply(robot, to, message, request);
   }
 
-  #faultOfBeginning(robot: RobotView, to: number, message: SecretMessage): string | undefined {
-    const again = this.#writtenTo[to] === this.#tick;
-    this.#writtenTo[to] = this.#tick;
-    if (again) return `must begin exchanges with different robots: began two with ${robotName(to)}`;
+  #checkRequest(robot: RobotView, to: number, message: SecretMessage): string | undefined {
+    const again = this.#lastContactTick[to] === this.#tick;
+    this.#lastContactTick[to] = this.#tick;
+    if (again) return `started two exchanges with ${robotName(to)} in one tick`;
     if (message.wantsUpdate !== this.#wants || message.offersUpdate !== this.#offers) {
-      return `must begin by ${this.#truth.exchange}: ${flagsOf(message)}`;
+      return `must start a ${this.#truth.exchange} exchange, got ${flagsOf(message)}`;
     }
-    if (message.update !== undefined) return "must begin without an update: sent one";
-    return faultOfSummary(robot.known, message.summary);
+    if (message.update !== undefined) return "sent an update in the first message of an exchange";
+    return checkSummary(robot.known, message.summary);
   }
 
-  #faultOfAnswer(
+  #checkReply(
     robot: RobotView,
     to: number,
     message: SecretMessage,
-    question: SecretMessage,
+    request: SecretMessage,
   ): string | undefined {
     const { known } = robot;
-    const theirs = question.summary;
-    if (this.#sent > 1) return "must answer with one message: sent another";
-    if (question.from === this.#ids[robot.index]) return "must not answer itself: did";
-    if (theirs === undefined) return "must not answer a message without a summary: did";
-    if (this.#ids[to] !== question.from) {
-      return `must answer ${question.from}: wrote to ${robotName(to)}`;
+    const remote = request.summary;
+    if (this.#sent > 1) return "sent more than one reply";
+    if (request.from === this.#ids[robot.index]) return "replied to its own message";
+    if (remote === undefined) return "replied to a message that has no summary";
+    if (this.#ids[to] !== request.from) {
+      return `must reply to ${request.from}, but replied to ${robotName(to)}`;
     }
-    const asks = question.offersUpdate && theirs.nextBeyond(known, 0) >= 0;
+    const asks = request.offersUpdate && remote.nextBeyond(known, 0) >= 0;
     if (message.wantsUpdate !== asks || message.offersUpdate) {
-      return `must answer ${asks ? "with a wish for an update" : "without a wish"}: ${flagsOf(message)}`;
+      return `must reply ${asks ? "with an update request" : "without an update request"}, got ${flagsOf(message)}`;
     }
     if (asks) {
-      const fault = faultOfSummary(known, message.summary);
-      if (fault !== undefined) return fault;
+      const problem = checkSummary(known, message.summary);
+      if (problem !== undefined) return problem;
     } else if (message.summary !== undefined) {
-      return "must answer without a summary where nothing is to be had: sent one";
+      return "replied with an unnecessary summary";
     }
-    if (!question.wantsUpdate || !known.exceeds(theirs)) {
-      if (message.update !== undefined) return "must answer without an update: sent one";
-      return asks ? undefined : "must not answer where there is nothing to say: did";
+    if (!request.wantsUpdate || !known.exceeds(remote)) {
+      if (message.update !== undefined) return "replied with an unnecessary update";
+      return asks ? undefined : "sent an empty reply";
     }
-    return this.#faultOfUpdate(known, theirs, message.update);
+    return this.#checkUpdate(known, remote, message.update);
   }
 
-  /** An update is what `theirs` lacks, from the lowest index up to where it would grow too large. */
-  #faultOfUpdate(
+  /**
+   * Checks that an update contains the words missing from `remote`, in ascending order, up to the
+   * size limit.
+   */
+  #checkUpdate(
     known: Bitset,
-    theirs: Bitset,
+    remote: Bitset,
     update: readonly IndexedValue[] | undefined,
   ): string | undefined {
     const { words, updateBytesMax } = this.#truth;
-    if (update === undefined) return "must send what the other lacks: sent no update";
+    if (update === undefined) return "replied without the requested update";
     this.#updates += 1;
     const scans = this.#updates % SCANNED_EVERY === 0;
     let bytes = 0;
     let at = 0;
     let last = -1;
     for (
-      let i = next(known, theirs, 0, scans);
+      let i = next(known, remote, 0, scans);
       i > last;
-      i = next(known, theirs, last + 1, scans)
+      i = next(known, remote, last + 1, scans)
     ) {
       last = i;
       bytes += words[i]!.length + WORD_OVERHEAD_BYTES;
       if (at > 0 && bytes > updateBytesMax) break;
       const entry = update[at];
-      if (entry?.index !== i) return `must send word ${i} next: sent ${sentWords(update)}`;
-      if (!sameBytes(entry.value, words[i]))
-        return `must send word ${i} as it is: sent other bytes`;
+      if (entry?.index !== i) return `must send word ${i} next, but sent ${sentWords(update)}`;
+      if (!sameBytes(entry.value, words[i])) return `sent the wrong bytes for word ${i}`;
       at += 1;
     }
     if (at === update.length) return undefined;
-    return `must end its update after ${counted(at, "word")}: sent ${sentWords(update)}`;
+    return `must end its update after ${pluralize(at, "word")}, but sent ${sentWords(update)}`;
   }
 
-  /** Holds the number of bits of a summary against what it counts. */
+  /** Checks that a summary's cached count equals its number of set bits. */
   #countBits(index: number, summary: Bitset, atMs: number): void {
     let bits = 0;
     for (let i = 0; i < this.#truth.words.length; i++) if (summary.has(i)) bits += 1;
     if (bits === summary.count) return;
-    const what = `must get summaries as they were sent: got one of ${counted(bits, "word")} that counts ${summary.count}`;
-    this.#object(index, what, atMs);
+    const problem = `received a summary with ${pluralize(bits, "word")} but a count of ${summary.count}`;
+    this.#fail(index, problem, atMs);
   }
 
-  #object(robot: number, what: string, atMs: number): void {
-    this.report(atMs, robot, `${robotName(robot)} ${what}`);
+  #fail(robot: number, problem: string, atMs: number): void {
+    this.report(atMs, robot, `${robotName(robot)} ${problem}`);
   }
 }
 
-function faultOfSummary(known: Bitset, summary: Bitset | undefined): string | undefined {
-  if (summary === undefined) return "must say what it knows: sent no summary";
+function checkSummary(known: Bitset, summary: Bitset | undefined): string | undefined {
+  if (summary === undefined) return "did not send a summary";
   if (summary.count === known.count && !known.exceeds(summary) && !summary.exceeds(known)) {
     return undefined;
   }
-  return `must say what it knows, ${wordsOf(indexesOf(known))}: said ${wordsOf(indexesOf(summary))}`;
+  return `knows ${wordsOf(indexesOf(known))}, but its summary lists ${wordsOf(indexesOf(summary))}`;
 }
 
 function flagsOf({ wantsUpdate, offersUpdate }: SecretMessage): string {
-  const wants = wantsUpdate ? "wants an update" : "wants none";
-  return `${wants}, ${offersUpdate ? "offers one" : "offers none"}`;
+  const wants = wantsUpdate ? "update request" : "no update request";
+  return `${wants}, ${offersUpdate ? "update offer" : "no update offer"}`;
 }
 
 function sentWords(update: readonly IndexedValue[]): string {
@@ -222,11 +220,11 @@ function sentWords(update: readonly IndexedValue[]): string {
 }
 
 /**
- * The first index from `from` on that `mine` has and `theirs` lacks, or -1; found by a scan if
- * requested.
+ * Returns the first index at or after `from` that is in `local` but not in `remote`, or -1. Tests
+ * each bit individually if `scans` is set.
  */
-function next(mine: Bitset, theirs: Bitset, from: number, scans: boolean): number {
-  if (!scans) return mine.nextBeyond(theirs, from);
-  for (let i = from; i < mine.size; i++) if (mine.has(i) && !theirs.has(i)) return i;
+function next(local: Bitset, remote: Bitset, from: number, scans: boolean): number {
+  if (!scans) return local.nextBeyond(remote, from);
+  for (let i = from; i < local.size; i++) if (local.has(i) && !remote.has(i)) return i;
   return -1;
 }

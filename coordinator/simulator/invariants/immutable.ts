@@ -1,28 +1,28 @@
 /**
- * Immutable words: whatever a robot knows at an index are the bytes of the secret's word there. It
- * counts its words right, and it ends over a contradiction, and over nothing else.
+ * Checks that every word a robot knows matches the secret, that its word count is correct, and that
+ * it panics if and only if it receives a conflicting word.
  *
  * @module
  */
 import { Bitset } from "../../../robots/crdt/bitset.ts";
-import type { Checker, RobotView, SecretMessage, Truth } from "./checker.ts";
+import type { Checker, RobotView, SecretMessage, GroundTruth } from "./checker.ts";
 import { Findings, sameBytes } from "./findings.ts";
 import { robotName } from "../../../robots/engine/ids.ts";
 
 const NONE = -1;
 
-const NOTHING = new Bitset(0);
+const EMPTY = new Bitset(0);
 
 export class Immutable extends Findings implements Checker {
   readonly #words: readonly Uint8Array[];
-  /** How many words each robot knows, by its checker's count; -1 while it does not live. */
+  /** Expected word count of each robot; -1 while the robot is down. */
   readonly #counts: Int32Array;
-  /** Words of the update under way that its receiver does not know yet. */
+  /** Number of words in the current update that are new to the receiver. */
   #fresh = 0;
-  /** A word in the message under way that contradicts what its receiver knows. */
-  #contradiction = NONE;
+  /** Index of a word in the current update that conflicts with the receiver's copy. */
+  #conflict = NONE;
 
-  constructor({ robots, words }: Truth) {
+  constructor({ robots, words }: GroundTruth) {
     super("immutable");
     this.#words = words;
     this.#counts = new Int32Array(robots).fill(NONE);
@@ -32,23 +32,23 @@ export class Immutable extends Findings implements Checker {
     const { known, index } = robot;
     let count = 0;
     let last = -1;
-    // Ends the loop if the bitset is wrong.
-    for (let i = known.nextBeyond(NOTHING, 0); i > last; i = known.nextBeyond(NOTHING, last + 1)) {
+    // `i > last` guarantees termination even if the bitset is buggy.
+    for (let i = known.nextBeyond(EMPTY, 0); i > last; i = known.nextBeyond(EMPTY, last + 1)) {
       last = i;
       count += 1;
-      if (!this.#isTrue(i, robot.word(i))) this.#accuse(robot, i, atMs);
+      if (!this.#matchesSecret(i, robot.word(i))) this.#reportWord(robot, i, atMs);
     }
     this.#counts[index] = count;
     this.#compareCount(robot, count, atMs);
   }
 
   generationEnded(robot: RobotView, panicked: boolean, atMs: number): void {
-    if (panicked && this.#contradiction === NONE) {
+    if (panicked && this.#conflict === NONE) {
       const name = robotName(robot.index);
-      const what = `${name} must end over a contradiction only: has ended by itself without one`;
-      this.report(atMs, robot.index, what);
+      const problem = `${name} panicked without receiving a conflicting word`;
+      this.report(atMs, robot.index, problem);
     }
-    this.#contradiction = NONE;
+    this.#conflict = NONE;
     this.#counts[robot.index] = NONE;
   }
 
@@ -60,7 +60,7 @@ export class Immutable extends Findings implements Checker {
     for (let i = 0; i < update.length; i++) {
       const { index, value } = update[i]!;
       if (!known.has(index)) this.#fresh += 1;
-      else if (!this.#isTrue(index, value)) this.#contradiction = index;
+      else if (!this.#matchesSecret(index, value)) this.#conflict = index;
     }
   }
 
@@ -68,14 +68,14 @@ export class Immutable extends Findings implements Checker {
     const { update } = message;
     if (update === undefined) return;
     const { index } = robot;
-    if (this.#contradiction !== NONE) {
-      const what = `${robotName(index)} must end over a message that contradicts word ${this.#contradiction}: goes on`;
-      this.report(atMs, index, what);
-      this.#contradiction = NONE;
+    if (this.#conflict !== NONE) {
+      const problem = `${robotName(index)} did not panic on a conflicting value for word ${this.#conflict}`;
+      this.report(atMs, index, problem);
+      this.#conflict = NONE;
     }
     for (let i = 0; i < update.length; i++) {
       const word = update[i]!.index;
-      if (!this.#isTrue(word, robot.word(word))) this.#accuse(robot, word, atMs);
+      if (!this.#matchesSecret(word, robot.word(word))) this.#reportWord(robot, word, atMs);
     }
     const count = this.#counts[index]! + this.#fresh;
     this.#counts[index] = count;
@@ -88,7 +88,7 @@ export class Immutable extends Findings implements Checker {
     }
   }
 
-  /** Looks at every word that `robot` could know, one by one. */
+  /** Checks the robot's state for every word of the secret. */
   #inspect(robot: RobotView, atMs: number): void {
     const { known } = robot;
     let count = 0;
@@ -96,7 +96,8 @@ export class Immutable extends Findings implements Checker {
       const value = robot.word(i);
       const has = known.has(i);
       if (has) count += 1;
-      if (has ? !this.#isTrue(i, value) : value !== undefined) this.#accuse(robot, i, atMs);
+      if (has ? !this.#matchesSecret(i, value) : value !== undefined)
+        this.#reportWord(robot, i, atMs);
     }
     this.#compareCount(robot, count, atMs);
   }
@@ -104,23 +105,24 @@ export class Immutable extends Findings implements Checker {
   #compareCount(robot: RobotView, count: number, atMs: number): void {
     if (robot.known.count === count) return;
     const name = robotName(robot.index);
-    const what = `${name} must count what it knows: counts ${robot.known.count}, knows ${count}`;
-    this.report(atMs, robot.index, what);
+    const problem = `${name} reports a word count of ${robot.known.count}, but knows ${count}`;
+    this.report(atMs, robot.index, problem);
   }
 
-  #isTrue(index: number, value: Uint8Array | undefined): boolean {
+  #matchesSecret(index: number, value: Uint8Array | undefined): boolean {
     return value !== undefined && sameBytes(value, this.#words[index]);
   }
 
-  #accuse(robot: RobotView, word: number, atMs: number): void {
+  #reportWord(robot: RobotView, word: number, atMs: number): void {
     const name = robotName(robot.index);
-    const what = `${name} must know word ${word} as it is: ${faultOf(robot, word)}`;
-    this.report(atMs, robot.index, what);
+    const problem = `${name} has an invalid word ${word}: ${describeProblem(robot, word)}`;
+    this.report(atMs, robot.index, problem);
   }
 }
 
-function faultOf(robot: RobotView, index: number): string {
-  const there = robot.word(index) !== undefined;
-  if (robot.known.has(index)) return there ? "has other bytes" : "says so, but has no bytes";
-  return there ? "has its bytes, but does not say so" : "has taken it in, but does not know it";
+function describeProblem(robot: RobotView, index: number): string {
+  const isStored = robot.word(index) !== undefined;
+  if (robot.known.has(index))
+    return isStored ? "bytes differ from the secret" : "marked as known but not stored";
+  return isStored ? "stored but not marked as known" : "received but not stored";
 }

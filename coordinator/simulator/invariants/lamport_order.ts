@@ -1,21 +1,21 @@
 /**
- * Lamport order: what a robot sends is stamped above everything that it has sent or received before
- * in the same life, so that stamps respect cause and effect.
+ * Checks causal order: each sent message has a higher Lamport timestamp than every message the
+ * robot has sent or received in the same generation.
  *
  * @module
  */
-import type { AnyMessage, Checker, RobotView, Truth } from "./checker.ts";
+import type { AnyMessage, Checker, RobotView, GroundTruth } from "./checker.ts";
 import { Findings } from "./findings.ts";
 import { robotName } from "../../../robots/engine/ids.ts";
 
-/** Stamps are unsigned 32-bit integers on the wire; a clock that has come here stands still. */
+/** Timestamps are unsigned 32-bit integers on the wire, so the clock saturates at this value. */
 const STAMP_MAX = 0xffff_ffff;
 
 export class LamportOrder extends Findings implements Checker {
-  /** The highest stamp that each robot has sent or received in its present life. */
+  /** Highest timestamp that each robot has sent or received in its current generation. */
   readonly #highest: Uint32Array;
 
-  constructor({ robots }: Truth) {
+  constructor({ robots }: GroundTruth) {
     super("lamport_order");
     this.#highest = new Uint32Array(robots);
   }
@@ -37,7 +37,7 @@ export class LamportOrder extends Findings implements Checker {
       this.report(
         atMs,
         index,
-        `${robotName(index)} must stamp what it sends above ${highest}, which it has sent or received: stamped it ${stamp}`,
+        `${robotName(index)} must send a Lamport timestamp greater than ${highest}, got ${stamp}`,
       );
     }
     this.#highest[index] = stamp;

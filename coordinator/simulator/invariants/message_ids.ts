@@ -1,23 +1,23 @@
 /**
- * Message ids: a robot names its messages after itself, its life and their place in it, without a
- * gap, and each life has a higher number than the last. So an id is never used twice.
+ * Checks that message IDs are unique. An ID consists of the sender, its generation, which increases
+ * on every restart, and a gapless sequence number.
  *
  * @module
  */
 import type { RobotId } from "../../../robots/engine/ids.ts";
-import type { AnyMessage, Checker, RobotView, Truth } from "./checker.ts";
+import type { AnyMessage, Checker, RobotView, GroundTruth } from "./checker.ts";
 import { Findings } from "./findings.ts";
 import { robotName } from "../../../robots/engine/ids.ts";
 
 export class MessageIds extends Findings implements Checker {
   readonly #robots: number;
   readonly #ids: (RobotId | undefined)[];
-  /** The number of each robot's present or last life; 0 before the first. */
+  /** Latest generation of each robot; 0 before its first start. */
   readonly #generations: Int32Array;
-  /** Messages sent in that incarnation. */
+  /** Number of messages each robot has sent in its latest generation. */
   readonly #seqs: Int32Array;
 
-  constructor({ robots }: Truth) {
+  constructor({ robots }: GroundTruth) {
     super("message_ids");
     this.#robots = robots;
     this.#ids = Array.from({ length: robots });
@@ -29,8 +29,8 @@ export class MessageIds extends Findings implements Checker {
     const { index, generation, id } = robot;
     const last = this.#generations[index]!;
     if (generation <= last) {
-      const what = `${robotName(index)} must count its lives upwards: life ${generation} follows life ${last}`;
-      this.report(atMs, index, what);
+      const problem = `${robotName(index)} must increase its generation on restart, got ${generation} after ${last}`;
+      this.report(atMs, index, problem);
     }
     this.#ids[index] = id;
     this.#generations[index] = generation;
@@ -40,7 +40,7 @@ export class MessageIds extends Findings implements Checker {
   sent(robot: RobotView, to: number, message: AnyMessage, atMs: number): void {
     const { index } = robot;
     const seq = this.#seqs[index]! + 1;
-    const right =
+    const isValid =
       message.seq === seq &&
       message.generation === this.#generations[index] &&
       message.from === this.#ids[index] &&
@@ -48,17 +48,17 @@ export class MessageIds extends Findings implements Checker {
       to >= 0 &&
       to < this.#robots;
     this.#seqs[index] = message.seq;
-    if (!right) this.report(atMs, index, this.#wrong(robot, to, message, seq));
+    if (!isValid) this.report(atMs, index, this.#describeProblem(robot, to, message, seq));
   }
 
-  #wrong(robot: RobotView, to: number, message: AnyMessage, seq: number): string {
+  #describeProblem(robot: RobotView, to: number, message: AnyMessage, seq: number): string {
     const { index, id } = robot;
     const name = robotName(index);
-    if (to === index) return `${name} must not send to itself: message ${message.seq} does`;
+    if (to === index) return `${name} sent message ${message.seq} to itself`;
     if (!(to >= 0 && to < this.#robots)) {
-      return `${name} must send to robots 1 to ${this.#robots}: sent to ${to + 1}`;
+      return `${name} must send to robots 1 to ${this.#robots}, got ${to + 1}`;
     }
-    const due = `${id}-${this.#generations[index]}-${seq}`;
-    return `${name} must name its next message ${due}: named it ${message.from}-${message.generation}-${message.seq}`;
+    const expected = `${id}-${this.#generations[index]}-${seq}`;
+    return `${name} must use message ID ${expected} next, got ${message.from}-${message.generation}-${message.seq}`;
   }
 }

@@ -1,35 +1,35 @@
 /**
- * No lost word: at every moment each word is known to a robot that lives, or lies in a share that
- * was not forgotten. A word that is nowhere can never come back.
+ * Checks that every word always exists in a running robot's memory or in a persisted share.
+ * Otherwise the word is unrecoverable.
  *
  * @module
  */
 import { Bitset } from "../../../robots/crdt/bitset.ts";
-import type { Checker, RobotView, SecretMessage, Truth } from "./checker.ts";
+import type { Checker, RobotView, SecretMessage, GroundTruth } from "./checker.ts";
 import { Findings } from "./findings.ts";
 import { robotName } from "../../../robots/engine/ids.ts";
 
-/** Where a robot has a word: in what it knows now, and in what its lives begin with. */
+/** Flags for where a robot holds a word: in memory, or in its persisted share. */
 const KNOWN = 1;
 const SHARE = 2;
 
-const NOTHING = new Bitset(0);
+const EMPTY = new Bitset(0);
 
 export class NoLostWord extends Findings implements Checker {
   readonly #words: number;
-  /** Word by word for each robot: {@linkcode KNOWN}, {@linkcode SHARE}. */
-  readonly #places: Uint8Array;
-  /** The number of robots with each word. */
+  /** {@linkcode KNOWN} and {@linkcode SHARE} flags per robot and word. */
+  readonly #flags: Uint8Array;
+  /** Number of copies of each word. */
   readonly #holders: Int32Array;
-  /** 1 where it has been seen what each robot's lives begin with. */
+  /** 1 for each robot whose share has been observed. */
   readonly #shareSeen: Uint8Array;
-  /** Robots whose share is unknown: until it is 0, no word can be called lost. */
+  /** Number of shares not yet observed. No word is reported as lost until this is 0. */
   #unseen: number;
 
-  constructor({ robots, words }: Truth) {
+  constructor({ robots, words }: GroundTruth) {
     super("no_lost_word");
     this.#words = words.length;
-    this.#places = new Uint8Array(robots * words.length);
+    this.#flags = new Uint8Array(robots * words.length);
     this.#holders = new Int32Array(words.length);
     this.#shareSeen = new Uint8Array(robots);
     this.#unseen = robots;
@@ -38,17 +38,17 @@ export class NoLostWord extends Findings implements Checker {
   generationStarted({ index, known }: RobotView, atMs: number): void {
     const first = !this.#shareSeen[index];
     let last = -1;
-    // Ends the loop if the bitset is wrong.
-    for (let i = known.nextBeyond(NOTHING, 0); i > last; i = known.nextBeyond(NOTHING, last + 1)) {
+    // `i > last` guarantees termination even if the bitset is buggy.
+    for (let i = known.nextBeyond(EMPTY, 0); i > last; i = known.nextBeyond(EMPTY, last + 1)) {
       last = i;
       this.#hold(index, i, KNOWN);
       if (first) this.#hold(index, i, SHARE);
     }
-    this.#see(index, atMs);
+    this.#markShareSeen(index, atMs);
   }
 
   generationEnded({ index }: RobotView, _panicked: boolean, atMs: number): void {
-    this.#release(index, KNOWN, "died", atMs);
+    this.#release(index, KNOWN, "crashed", atMs);
   }
 
   received(robot: RobotView, { update }: SecretMessage): void {
@@ -62,39 +62,39 @@ export class NoLostWord extends Findings implements Checker {
 
   forgot(robot: number, atMs: number): void {
     this.#release(robot, SHARE, "lost its share", atMs);
-    this.#see(robot, atMs);
+    this.#markShareSeen(robot, atMs);
   }
 
-  /** The share of `robot` is known from now on. */
-  #see(robot: number, atMs: number): void {
+  /** Marks a robot's share as observed. After the last share, checks that every word has a copy. */
+  #markShareSeen(robot: number, atMs: number): void {
     if (this.#shareSeen[robot]) return;
     this.#shareSeen[robot] = 1;
     this.#unseen -= 1;
     if (this.#unseen > 0) return;
     const missing = this.#holders.indexOf(0);
     if (missing < 0) return;
-    const what = `word ${missing} must be somewhere when all robots have begun: nobody has it`;
-    this.report(atMs, -1, what);
+    const problem = `no robot has word ${missing} after all robots have started`;
+    this.report(atMs, -1, problem);
   }
 
-  #hold(robot: number, word: number, place: number): void {
+  #hold(robot: number, word: number, flag: number): void {
     const at = robot * this.#words + word;
-    const places = this.#places[at]!;
-    if ((places & place) !== 0) return;
-    this.#places[at] = places | place;
+    const flags = this.#flags[at]!;
+    if ((flags & flag) !== 0) return;
+    this.#flags[at] = flags | flag;
     this.#holders[word]! += 1;
   }
 
-  #release(robot: number, place: number, why: string, atMs: number): void {
+  #release(robot: number, flag: number, reason: string, atMs: number): void {
     for (let word = 0; word < this.#words; word++) {
       const at = robot * this.#words + word;
-      const places = this.#places[at]!;
-      if ((places & place) === 0) continue;
-      this.#places[at] = places & ~place;
+      const flags = this.#flags[at]!;
+      if ((flags & flag) === 0) continue;
+      this.#flags[at] = flags & ~flag;
       this.#holders[word]! -= 1;
       if (this.#holders[word]! > 0 || this.#unseen > 0) continue;
-      const what = `word ${word} must be somewhere: nobody has it since ${robotName(robot)} ${why}`;
-      this.report(atMs, robot, what);
+      const problem = `the last copy of word ${word} disappeared when ${robotName(robot)} ${reason}`;
+      this.report(atMs, robot, problem);
     }
   }
 }

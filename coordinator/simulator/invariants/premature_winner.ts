@@ -1,29 +1,29 @@
 /**
- * No premature winner: a robot reports "done" when it knows every word and its own clock shows that
- * it has learned nothing for the quiet period; at the first such tick, once per incarnation. It
- * claims only after that.
+ * Checks that a robot reports "done" once per generation, on the first tick at which it knows every
+ * word and the quiet period has elapsed on its local clock, and that it claims the winner key only
+ * afterward.
  *
  * @module
  */
-import type { AnyMessage, Checker, RobotView, Truth } from "./checker.ts";
+import type { AnyMessage, Checker, RobotView, GroundTruth } from "./checker.ts";
 import { Findings } from "./findings.ts";
 import { robotName } from "../../../robots/engine/ids.ts";
-import { counted } from "../../../robots/engine/format.ts";
+import { pluralize } from "../../../robots/engine/format.ts";
 
 export class PrematureWinner extends Findings implements Checker {
   readonly #words: number;
   readonly #quietMs: number;
   readonly #counts: Int32Array;
-  /** What each robot's clock showed when its quiet period began. */
-  readonly #newsMs: Float64Array;
+  /** Start of each robot's quiet period, on its local clock. */
+  readonly #quietSinceMs: Float64Array;
   readonly #done: Uint8Array;
 
-  constructor({ robots, words, quietMs }: Truth) {
+  constructor({ robots, words, quietMs }: GroundTruth) {
     super("premature_winner");
     this.#words = words.length;
     this.#quietMs = quietMs;
     this.#counts = new Int32Array(robots);
-    this.#newsMs = new Float64Array(robots);
+    this.#quietSinceMs = new Float64Array(robots);
     this.#done = new Uint8Array(robots);
   }
 
@@ -31,24 +31,24 @@ export class PrematureWinner extends Findings implements Checker {
     const { index } = robot;
     this.#done[index] = 0;
     this.#counts[index] = robot.known.count;
-    this.#newsMs[index] = robot.clockMs;
+    this.#quietSinceMs[index] = robot.clockMs;
   }
 
   ticking(robot: RobotView): void {
     const { index } = robot;
     if (this.#done[index] || this.#counts[index]! < this.#words) return;
     const { clockMs } = robot;
-    // A clock that was set back begins the quiet period anew, instead of making it last for ages.
-    if (clockMs < this.#newsMs[index]!) this.#newsMs[index] = clockMs;
+    // A backward clock jump restarts the quiet period instead of extending it.
+    if (clockMs < this.#quietSinceMs[index]!) this.#quietSinceMs[index] = clockMs;
   }
 
   ticked(robot: RobotView, atMs: number): void {
     const { index } = robot;
     if (this.#done[index] || this.#counts[index]! < this.#words) return;
-    const quietMs = robot.clockMs - this.#newsMs[index]!;
+    const quietMs = robot.clockMs - this.#quietSinceMs[index]!;
     if (quietMs < this.#quietMs) return;
-    const what = `${robotName(index)} must be done at the first tick at which it is complete and quiet for ${this.#quietMs} ms: is not after ${quietMs} ms`;
-    this.report(atMs, index, what);
+    const problem = `${robotName(index)} must report done once complete and quiet for ${this.#quietMs} ms, but has not after ${quietMs} ms`;
+    this.report(atMs, index, problem);
   }
 
   received(robot: RobotView, message: AnyMessage): void {
@@ -57,30 +57,30 @@ export class PrematureWinner extends Findings implements Checker {
     const { count } = robot.known;
     if (count === this.#counts[index]) return;
     this.#counts[index] = count;
-    this.#newsMs[index] = robot.clockMs;
+    this.#quietSinceMs[index] = robot.clockMs;
   }
 
   done(robot: RobotView, atMs: number): void {
     const { index } = robot;
     const name = robotName(index);
     if (this.#done[index]) {
-      this.report(atMs, index, `${name} must be done once in a life: has said so again`);
+      this.report(atMs, index, `${name} reported done twice in one generation`);
     }
     this.#done[index] = 1;
     const lacking = this.#words - robot.known.count;
-    const quietMs = robot.clockMs - this.#newsMs[index]!;
+    const quietMs = robot.clockMs - this.#quietSinceMs[index]!;
     if (lacking > 0) {
-      const what = `${name} must know every word before it is done: lacks ${lacking} of ${counted(this.#words, "word")}`;
-      this.report(atMs, index, what);
+      const problem = `${name} reported done while missing ${lacking} of ${pluralize(this.#words, "word")}`;
+      this.report(atMs, index, problem);
     } else if (quietMs < this.#quietMs) {
-      const what = `${name} must be quiet for ${this.#quietMs} ms before it is done: was for ${quietMs} ms`;
-      this.report(atMs, index, what);
+      const problem = `${name} must be quiet for ${this.#quietMs} ms before reporting done, got ${quietMs} ms`;
+      this.report(atMs, index, problem);
     }
   }
 
   claimed({ index }: RobotView, _result: string, atMs: number): void {
     if (this.#done[index]) return;
-    const what = `${robotName(index)} must be done before it claims: was not in this life`;
-    this.report(atMs, index, what);
+    const problem = `${robotName(index)} claimed the winner key before reporting done in this generation`;
+    this.report(atMs, index, problem);
   }
 }

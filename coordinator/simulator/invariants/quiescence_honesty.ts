@@ -1,25 +1,26 @@
 /**
- * Counts how often a robot reported "done" while another one still lacked a word. This is no
- * violation, because quiescence is a heuristic. It is a violation if the robot itself lacks a word.
+ * Counts "done" reports made while another robot was missing a word. These are allowed, because
+ * quiescence is a heuristic. A report is a violation only if the reporting robot is itself missing
+ * a word.
  *
  * @module
  */
-import type { AnyMessage, Checker, RobotView, Truth } from "./checker.ts";
+import type { AnyMessage, Checker, RobotView, GroundTruth } from "./checker.ts";
 import { Findings } from "./findings.ts";
 import { robotName } from "../../../robots/engine/ids.ts";
-import { counted } from "../../../robots/engine/format.ts";
+import { pluralize } from "../../../robots/engine/format.ts";
 
 export class QuiescenceHonesty extends Findings implements Checker {
   readonly #words: number;
-  /** Words that each robot knows; while it does not live, those of its share. */
+  /** Word count of each robot, or the size of its share while it is down. */
   readonly #counts: Int32Array;
-  /** Words of each share; -1 while it is unknown. */
+  /** Size of each robot's share; -1 until observed. */
   readonly #shares: Int32Array;
   #lacking: number;
   #doneCount = 0;
   #earlyCount = 0;
 
-  constructor({ robots, words }: Truth) {
+  constructor({ robots, words }: GroundTruth) {
     super("quiescence_honesty");
     this.#words = words.length;
     this.#counts = new Int32Array(robots);
@@ -27,12 +28,12 @@ export class QuiescenceHonesty extends Findings implements Checker {
     this.#lacking = words.length > 0 ? robots : 0;
   }
 
-  /** Reports of "done", over all incarnations. */
+  /** Number of "done" reports across all generations. */
   get doneCount(): number {
     return this.#doneCount;
   }
 
-  /** How often of these another robot, living or dead, still lacked a word. */
+  /** Number of "done" reports made while another robot, up or down, was missing a word. */
   get earlyCount(): number {
     return this.#earlyCount;
   }
@@ -55,8 +56,8 @@ export class QuiescenceHonesty extends Findings implements Checker {
     this.#doneCount += 1;
     if (this.#lacking > (lacking > 0 ? 1 : 0)) this.#earlyCount += 1;
     if (lacking === 0) return;
-    const what = `${robotName(index)} must not say that it is done while it lacks ${counted(lacking, "word")}: says so`;
-    this.report(atMs, index, what);
+    const problem = `${robotName(index)} reported done while missing ${pluralize(lacking, "word")}`;
+    this.report(atMs, index, problem);
   }
 
   forgot(robot: number): void {

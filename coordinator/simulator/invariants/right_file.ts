@@ -1,18 +1,18 @@
 /**
- * Right file: what is written is the secret, byte for byte, and only a robot that is done writes.
+ * Checks that the output file equals the secret and is written only by a robot that is done.
  *
  * @module
  */
-import type { Checker, RobotView, Truth } from "./checker.ts";
+import type { Checker, RobotView, GroundTruth } from "./checker.ts";
 import { Findings } from "./findings.ts";
 import { robotName } from "../../../robots/engine/ids.ts";
 
 export class RightFile extends Findings implements Checker {
   readonly #words: readonly Uint8Array[];
-  /** 1 for each robot that has reported "done" in this incarnation. */
+  /** 1 for each robot that has reported "done" in its current generation. */
   readonly #done: Uint8Array;
 
-  constructor({ robots, words }: Truth) {
+  constructor({ robots, words }: GroundTruth) {
     super("right_file");
     this.#words = words;
     this.#done = new Uint8Array(robots);
@@ -29,15 +29,15 @@ export class RightFile extends Findings implements Checker {
   wrote({ index }: RobotView, bytes: Uint8Array, atMs: number): void {
     const name = robotName(index);
     if (!this.#done[index]) {
-      this.report(atMs, index, `${name} must be done before it writes the file: was not`);
+      this.report(atMs, index, `${name} wrote the file before reporting done`);
     }
-    const fault = this.#faultOf(bytes);
-    if (fault === undefined) return;
-    this.report(atMs, index, `${name} must write the secret, byte for byte: ${fault}`);
+    const difference = this.#findDifference(bytes);
+    if (difference === undefined) return;
+    this.report(atMs, index, `${name} wrote a file that differs from the secret: ${difference}`);
   }
 
-  /** How `bytes` differ from the secret. */
-  #faultOf(bytes: Uint8Array): string | undefined {
+  /** Describes the first difference between `bytes` and the secret, if any. */
+  #findDifference(bytes: Uint8Array): string | undefined {
     let at = 0;
     for (const [index, word] of this.#words.entries()) {
       for (const byte of word) {

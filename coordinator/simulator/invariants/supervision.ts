@@ -1,48 +1,48 @@
 /**
- * Supervision: a robot that dies restarts, soon once all faults have ended, and has one incarnation
- * at a time. Messages that cannot be decoded change nothing.
+ * Checks that crashed robots restart soon after faults end, that each robot runs one generation at
+ * a time, and that undecodable messages do not change its state.
  *
  * @module
  */
-import type { AnyMessage, Checker, RobotView, Truth } from "./checker.ts";
+import type { AnyMessage, Checker, RobotView, GroundTruth } from "./checker.ts";
 import { Findings } from "./findings.ts";
 import { robotName } from "../../../robots/engine/ids.ts";
-import { counted, listed } from "../../../robots/engine/format.ts";
+import { pluralize, formatList } from "../../../robots/engine/format.ts";
 
-/** How long a robot may stay away after the last fault: a restart waits 5 s at most, a host some more. */
-export const BACK_MS_MAX = 10_000;
+/** Maximum downtime after faults end: up to 5 s of restart backoff, plus a margin for the host. */
+export const RESTART_MS_MAX = 10_000;
 
 export class Supervision extends Findings implements Checker {
-  readonly #generations: Uint8Array;
-  /** Since when each robot has been down. */
-  readonly #awayMs: Float64Array;
+  readonly #alive: Uint8Array;
+  /** Time of each robot's last crash. */
+  readonly #downSinceMs: Float64Array;
   readonly #counts: Int32Array;
   #healedMs: number | undefined;
 
-  constructor({ robots }: Truth) {
+  constructor({ robots }: GroundTruth) {
     super("supervision");
-    this.#generations = new Uint8Array(robots);
-    this.#awayMs = new Float64Array(robots);
+    this.#alive = new Uint8Array(robots);
+    this.#downSinceMs = new Float64Array(robots);
     this.#counts = new Int32Array(robots);
   }
 
   generationStarted({ index, known }: RobotView, atMs: number): void {
     const name = robotName(index);
-    if (this.#generations[index]) {
-      this.report(atMs, index, `${name} must live one life at a time: began another`);
+    if (this.#alive[index]) {
+      this.report(atMs, index, `${name} started while its previous generation was still running`);
     }
-    const awayMs = this.#healedMs === undefined ? 0 : atMs - this.#missedSince(index);
-    if (awayMs > BACK_MS_MAX) {
-      const what = `${name} must be back ${BACK_MS_MAX} ms after all faults: was after ${awayMs} ms`;
-      this.report(atMs, index, what);
+    const downMs = this.#healedMs === undefined ? 0 : atMs - this.#restartableSinceMs(index);
+    if (downMs > RESTART_MS_MAX) {
+      const problem = `${name} must restart within ${RESTART_MS_MAX} ms after faults end, but took ${downMs} ms`;
+      this.report(atMs, index, problem);
     }
-    this.#generations[index] = 1;
+    this.#alive[index] = 1;
     this.#counts[index] = known.count;
   }
 
   generationEnded({ index }: RobotView, _panicked: boolean, atMs: number): void {
-    this.#generations[index] = 0;
-    this.#awayMs[index] = atMs;
+    this.#alive[index] = 0;
+    this.#downSinceMs[index] = atMs;
   }
 
   received(robot: RobotView, message: AnyMessage): void {
@@ -52,8 +52,8 @@ export class Supervision extends Findings implements Checker {
   refused({ index, known }: RobotView, atMs: number): void {
     const before = this.#counts[index]!;
     if (known.count === before) return;
-    const what = `${robotName(index)} must not change by bytes that it refuses: knew ${counted(before, "word")}, knows ${known.count}`;
-    this.report(atMs, index, what);
+    const problem = `${robotName(index)} changed state on a rejected message: from ${pluralize(before, "word")} to ${known.count}`;
+    this.report(atMs, index, problem);
   }
 
   healed(atMs: number): void {
@@ -61,18 +61,18 @@ export class Supervision extends Findings implements Checker {
   }
 
   ended(_robots: readonly RobotView[], atMs: number): void {
-    const away = [...this.#generations.keys()].filter((index) => !this.#generations[index]);
-    if (away.length === 0) return;
-    const names = away.map(
-      (index) => `${robotName(index)} for ${atMs - this.#missedSince(index)} ms`,
+    const down = [...this.#alive.keys()].filter((index) => !this.#alive[index]);
+    if (down.length === 0) return;
+    const names = down.map(
+      (index) => `${robotName(index)} down for ${atMs - this.#restartableSinceMs(index)} ms`,
     );
-    const what = `every robot must be back in the end: away ${listed(names)}`;
-    this.report(atMs, away.length === 1 ? away[0]! : -1, what);
+    const problem = `every robot must be up at the end: ${formatList(names)}`;
+    this.report(atMs, down.length === 1 ? down[0]! : -1, problem);
   }
 
-  /** Since when the robot could have restarted. */
-  #missedSince(index: number): number {
-    const awayMs = this.#awayMs[index]!;
-    return this.#healedMs === undefined || awayMs > this.#healedMs ? awayMs : this.#healedMs;
+  /** Returns the later of the robot's last crash and the end of faults. */
+  #restartableSinceMs(index: number): number {
+    const downMs = this.#downSinceMs[index]!;
+    return this.#healedMs === undefined || downMs > this.#healedMs ? downMs : this.#healedMs;
   }
 }

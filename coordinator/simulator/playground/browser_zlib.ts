@@ -1,5 +1,5 @@
 /**
- * Stands for node:zlib where there is no Node.
+ * Browser replacement for node:zlib.
  *
  * @module
  */

@@ -1,5 +1,5 @@
 /**
- * Six short steps through gossip: each sets the robots up and says what to look at.
+ * A six-step gossip tutorial. Each step has preset settings and an explanation.
  *
  * @module
  */
@@ -11,51 +11,51 @@ export interface LessonStep {
   readonly settings: Partial<Settings>;
 }
 
-/** After the lesson, and for whoever opens a link to a run. */
+/** Shown after the lesson and when opening a link to a run. */
 export const FREE_PLAY: Omit<LessonStep, "settings"> = {
   title: "Try it yourself",
-  text: "Everything below can be changed while robots talk. The address of this page has the whole run: whoever opens it sees the same.",
+  text: "Change any setting below while the simulation runs. The URL encodes the entire run, so anyone who opens it sees the same result.",
 };
 
 export const LESSON: readonly LessonStep[] = [
   {
-    title: "One rumour",
-    text: "One robot knows a word. Ten times a second each robot calls another one, chosen by chance, and they tell each other what they know. Nobody is in charge, and soon everybody knows it.",
+    title: "One rumor",
+    text: "One robot starts with a word. Ten times per second, each robot exchanges state with a random peer. There is no leader, yet the word soon reaches every robot.",
     settings: { robots: 10, quietMs: 600, seed: "1" },
   },
   {
-    title: "Push against pull",
-    text: "Push: whoever knows the word tells it. Pull: whoever lacks it asks. Push is quick while few know it, pull when few are left. Together they need half the time.",
+    title: "Push versus pull",
+    text: "With push, robots that have the word send it. With pull, robots that lack it request it. Push is faster at the start, pull near the end. Combining them halves the time.",
     settings: { robots: 40, exchange: "all", seed: "2" },
   },
   {
-    title: "Messages get lost",
-    text: "Three messages in ten vanish, and nobody notices. Nothing is sent again: the next call says it all anyway. It only takes a little longer, as the dotted line expects.",
+    title: "Message loss",
+    text: "The network silently drops 30% of messages. No retransmission is needed, because the next exchange repairs the gap. Convergence is only slightly slower, as the dotted line predicts.",
     settings: { robots: 20, loss: 30, seed: "3" },
   },
   {
-    title: "A cut, and how it heals",
-    text: "Two halves cannot hear each other, so each learns only its own words. When the cut is over, one call across is enough to begin: robots compare what they know and send what the other lacks.",
+    title: "Partition and recovery",
+    text: "The network is split in two, so each half learns only its own words. Once the partition heals, a single exchange between the halves starts the recovery: robots compare state and send the missing words.",
     settings: {
       robots: 20,
       words: 20,
       seed: "4",
-      strikes: [{ kind: "cut", fromMs: 50, toMs: 1000 }],
+      faults: [{ kind: "cut", fromMs: 50, toMs: 1000 }],
     },
   },
   {
-    title: "The quiet period that lies",
-    text: "A robot that has heard nothing new for three rounds believes that all is said: it gets a line around it. Here every one of them is wrong: the other half knows nothing. One has even won. Silence proves nothing.",
+    title: "Quiet does not mean converged",
+    text: "A robot that learns nothing for three rounds assumes that gossip has finished and is drawn with an outline. Here that assumption is wrong: the other half has not received the word, yet one robot has already won.",
     settings: {
       robots: 20,
       quietMs: 300,
       seed: "5",
-      strikes: [{ kind: "cut", fromMs: 0, toMs: 1500 }],
+      faults: [{ kind: "cut", fromMs: 0, toMs: 1500 }],
     },
   },
   {
-    title: "Who wins",
-    text: "Robots that are done claim to be the first. One claim wins, and its robot writes the secret down, exactly once, even if it is killed while it does. Choose a robot and kill it.",
+    title: "Choosing a winner",
+    text: "Robots that are done race to claim the winner key. One succeeds and writes the secret to a file exactly once, even if it is killed while writing. Select a robot and kill it to see.",
     settings: { robots: 10, words: 20, quietMs: 300, seed: "6" },
   },
 ];

@@ -1,20 +1,22 @@
 /**
- * The playground as one page that needs nothing else: no server, no network.
+ * Renders the playground as a self-contained HTML page that works offline.
  *
  * @module
  */
 import { readFileSync } from "node:fs";
 import { html, markup } from "../../ui/web/html.ts";
-import { dataElement, renderedPage } from "../../ui/web/page.ts";
+import { dataElement, renderDocument } from "../../ui/web/page.ts";
 import { MESSAGES, playerElements, slider, STATUS } from "../../ui/web/player_markup.ts";
-import { FINDINGS, LIMITS } from "./settings.ts";
+import { STRATEGY_LABELS, LIMITS } from "./settings.ts";
 
 /**
- * @param script Of the page.
- * @param simulator Of its worker.
+ * Returns the playground's HTML.
+ *
+ * @param script Bundled script for the page.
+ * @param simulator Bundled script for the web worker.
  */
 export function playgroundPage(script: string, simulator: string): string {
-  return renderedPage({
+  return renderDocument({
     title: "hearsay: how gossip spreads",
     style: readFileSync(new URL("page.css", import.meta.url), "utf8"),
     script,
@@ -30,8 +32,8 @@ function setting(name: keyof typeof LIMITS, label: string, step = 1): string {
   return slider(name, label, [...LIMITS[name], step]);
 }
 
-function findingOptions(): string {
-  return Object.entries(FINDINGS)
+function strategyOptions(): string {
+  return Object.entries(STRATEGY_LABELS)
     .map(([value, text]) => `<option value="${value}">${text}</option>`)
     .join("");
 }
@@ -42,13 +44,13 @@ const PANEL = markup(`<aside>
 <div class="row"><button type="button" id="step-back">Back</button><button type="button" id="step-next">Next</button></div>
 </section>
 <section class="settings" aria-label="Settings">
-<div class="row"><button type="button" id="cut">Cut in two</button><button type="button" id="kill">Kill a robot</button></div>
+<div class="row"><button type="button" id="cut">Partition</button><button type="button" id="kill">Kill a robot</button></div>
 <label class="slider">Exchange<select id="exchange"><option value="push">push</option><option value="pull">pull</option><option value="push-pull">push-pull</option><option value="all">all three, side by side</option></select></label>
-<label class="slider">Strategy<select id="finding">${findingOptions()}<option value="all">four, side by side</option></select></label>
+<label class="slider">Strategy<select id="finding">${strategyOptions()}<option value="all">four, side by side</option></select></label>
 <label class="slider">Robots<output id="robots-shown"></output><input type="range" id="robots" min="0" max="8"></label>
-${setting("words", "Words")}${setting("fanout", "Calls a round")}${setting("loss", "Lost", 5)}${setting("duplicate", "Doubled", 5)}${setting("delayMs", "Delay", 5)}${setting("quietMs", "Quiet period", 100)}
-<label class="slider">Seed<span class="row"><input id="seed" maxlength="40"><button type="button" id="reseed">Another</button></span></label>
-<button type="button" id="undo">Take back all cuts and kills</button>
+${setting("words", "Words")}${setting("fanout", "Fanout")}${setting("loss", "Loss", 5)}${setting("duplicate", "Duplication", 5)}${setting("delayMs", "Delay", 5)}${setting("quietMs", "Quiet period", 100)}
+<label class="slider">Seed<span class="row"><input id="seed" maxlength="40"><button type="button" id="reseed">Next seed</button></span></label>
+<button type="button" id="undo">Undo all partitions and kills</button>
 </section>
-<details><summary>The same run in a terminal</summary><pre id="command"></pre><p id="trace"></p></details>
+<details><summary>Reproduce this run in a terminal</summary><pre id="command"></pre><p id="trace"></p></details>
 </aside>`);

@@ -1,6 +1,5 @@
 /**
- * What people set in the playground: as data, as the address of the page, as a scenario of the simulator, and as
- * the command line that runs the same.
+ * Playground settings, and their conversion to a URL fragment, a scenario and a command line.
  *
  * @module
  */
@@ -9,40 +8,40 @@ import type { Exchange } from "../../../robots/engine/robot.ts";
 import { networkRules } from "../../../robots/faults/network_rules.ts";
 import type { Rule } from "../../../robots/faults/plan.ts";
 import type { StrategyName } from "../../../robots/reconcile/strategy.ts";
-import { expectedPeriods } from "../../ui/recording/expected_course.ts";
+import { expectedPeriods } from "../../ui/recording/expected_spread.ts";
 import { expectationOf } from "../../ui/recording/run_facts.ts";
 import { shellQuote } from "../../ui/terminal/printable.ts";
 import { DEFAULT_SCENARIO, type Scenario } from "../world/scenario.ts";
 import { roundsAllowed } from "../world/swarm.ts";
 
-export const EXCHANGES: readonly Exchange[] = ["push", "pull", "push-pull"];
+const EXCHANGES: readonly Exchange[] = ["push", "pull", "push-pull"];
 
-/** `known`: robots tell which words they know. */
-export type Finding = "known" | Exclude<StrategyName, "delta">;
+/** A reconciliation strategy. With `known`, robots exchange bitsets of the words they know. */
+export type Strategy = "known" | Exclude<StrategyName, "delta">;
 
-export const FINDINGS: Readonly<Record<Finding, string>> = {
+export const STRATEGY_LABELS: Readonly<Record<Strategy, string>> = {
   known: "known words",
   full_state: "full state",
   digest: "digest",
   merkle: "Merkle tree",
   range_based: "ranges",
   riblt: "sketch (RIBLT)",
-  auto: "chosen for each pair",
+  auto: "automatic",
 };
 
-/** Those that are worth comparing: the others choose among them, or send about as much as one of them. */
-const COMPARED: readonly Finding[] = ["known", "full_state", "merkle", "riblt"];
+/** Strategies shown side by side. The rest either delegate to these or use similar bandwidth. */
+const COMPARED: readonly Strategy[] = ["known", "full_state", "merkle", "riblt"];
 
-/** What differs between runs that stand side by side. */
+/** Settings that differ between runs shown side by side. */
 export interface Variant {
   readonly name: string;
   readonly exchange: Exchange;
-  readonly finding: Finding;
+  readonly finding: Strategy;
 }
 
-/** What somebody did to the robots while they talked. Times are milliseconds of the run. */
-export type Strike =
-  /** Two halves that cannot hear each other. */
+/** A fault injected by the user. Times are milliseconds since the start of the run. */
+export type ManualFault =
+  /** Partitions the cluster into two halves. */
   | { readonly kind: "cut"; readonly fromMs: number; readonly toMs?: number }
   | {
       readonly kind: "kill";
@@ -56,20 +55,20 @@ export interface Settings {
   readonly robots: number;
   readonly words: number;
   readonly fanout: number;
-  /** `all`: each of them, side by side. */
+  /** Exchange mode; `all` compares every mode side by side. */
   readonly exchange: Exchange | "all";
-  /** How robots find out what another one lacks; `all`: several ways, side by side. */
-  readonly finding: Finding | "all";
-  /** Percent of all messages. */
+  /** Reconciliation strategy; `all` compares several side by side. */
+  readonly finding: Strategy | "all";
+  /** Percentage of messages dropped. */
   readonly loss: number;
   readonly duplicate: number;
-  /** Messages take so many milliseconds more, up to twice as many. */
+  /** Extra latency per message: between `delayMs` and twice that. */
   readonly delayMs: number;
-  /** A robot that hears nothing new for so long believes that all is said. */
+  /** Time without new words after which a complete robot reports done. */
   readonly quietMs: number;
-  /** The step of the lesson, from 1; 0: none. */
+  /** Current lesson step, starting at 1; 0 outside the lesson. */
   readonly lesson: number;
-  readonly strikes: readonly Strike[];
+  readonly faults: readonly ManualFault[];
 }
 
 export const DEFAULT_SETTINGS: Settings = {
@@ -84,10 +83,10 @@ export const DEFAULT_SETTINGS: Settings = {
   delayMs: 20,
   quietMs: 1000,
   lesson: 0,
-  strikes: [],
+  faults: [],
 };
 
-/** What can be set: a link may ask for anything. */
+/** Allowed ranges. Values from the URL are untrusted and are clamped to these. */
 export const LIMITS = {
   robots: [2, 1000],
   words: [1, 100],
@@ -101,32 +100,32 @@ export const LIMITS = {
 
 type Numbers = keyof typeof LIMITS;
 
-/** How long a cut lasts that nobody heals, and a robot is down that nobody revives. */
-const OPEN_STRIKE_MS = 2000;
+/** Duration of a partition or kill that the user does not end. */
+const FAULT_MS_DEFAULT = 2000;
 
-/** A rule strikes at a moment within its window: this is the shortest. */
-const STRIKE_WINDOW_MS = 1;
+/** A crash fires at a random time within its window, so use the shortest window possible. */
+const CRASH_WINDOW_MS = 1;
 
-const STRIKES_MAX = 50;
+const FAULTS_MAX = 50;
 const TIME_MS_MAX = 60_000;
 const SEED_CHARS_MAX = 40;
 
-/** The runs that are shown side by side. */
+/** Returns the variants to show side by side. */
 export function variantsOf({ exchange, finding }: Settings): readonly Variant[] {
   if (finding === "known" && exchange === "all") {
     return EXCHANGES.map((each) => ({ name: each, exchange: each, finding }));
   }
-  const findings = finding === "all" ? COMPARED : [finding];
-  // Strategies have no sides.
+  const strategies = finding === "all" ? COMPARED : [finding];
+  // Reconciliation strategies are always bidirectional.
   const one = finding === "known" && exchange !== "all" ? exchange : "push-pull";
-  return findings.map((each) => ({ name: FINDINGS[each], exchange: one, finding: each }));
+  return strategies.map((each) => ({ name: STRATEGY_LABELS[each], exchange: one, finding: each }));
 }
 
-/** The run that `hearsay sim` makes of {@linkcode commandOf}. */
+/** Builds the same scenario that `hearsay sim` builds from the output of {@linkcode commandOf}. */
 export function scenarioOf(settings: Settings, { exchange, finding }: Variant): Scenario {
   const { seed, robots, words, fanout, quietMs, loss, duplicate, delayMs } = settings;
   const network = networkRules({ loss: loss / 100, duplicate: duplicate / 100, delayMs });
-  const rules = [...network, ...strikeRules(settings)];
+  const rules = [...network, ...faultRules(settings)];
   const scenario = {
     ...DEFAULT_SCENARIO,
     seed,
@@ -142,16 +141,16 @@ export function scenarioOf(settings: Settings, { exchange, finding }: Variant): 
   };
   if (rules.length > 0) {
     const expectedMs = expectedPeriods(expectationOf(scenario)) * scenario.gossipMs;
-    scenario.faultsMs = expectedMs + Math.max(0, ...settings.strikes.map(endMs));
+    scenario.faultsMs = expectedMs + Math.max(0, ...settings.faults.map(endMs));
   }
   return { ...scenario, convergenceRoundsMax: roundsAllowed(scenario) };
 }
 
-/** The same run for a terminal. */
+/** Returns the command line that reproduces the run. */
 export function commandOf(settings: Settings, variant: Variant): string {
   const { exchange, finding } = variant;
   const { seed, robots, words, fanout, quietMs, loss, duplicate, delayMs } = settings;
-  const strikes = strikeRules(settings);
+  const faults = faultRules(settings);
   const { faultsMs } = scenarioOf(settings, variant);
   const flags: readonly (readonly [name: string, value: string | number | false])[] = [
     ["seed", seed],
@@ -164,45 +163,48 @@ export function commandOf(settings: Settings, variant: Variant): string {
     ["loss", loss > 0 && loss / 100],
     ["duplicate", duplicate > 0 && duplicate / 100],
     ["delay-ms", delayMs > 0 && delayMs],
-    ["faults", strikes.length > 0 && JSON.stringify({ rules: strikes })],
+    ["faults", faults.length > 0 && JSON.stringify({ rules: faults })],
     ["fault-ms", faultsMs > 0 && faultsMs],
   ];
-  const given = flags.filter(([, value]) => value !== false);
-  return `npx hearsay sim ${given.map(([name, value]) => `--${name} ${shellQuote(String(value))}`).join(" ")}`;
+  const params = flags.filter(([, value]) => value !== false);
+  return `npx hearsay sim ${params.map(([name, value]) => `--${name} ${shellQuote(String(value))}`).join(" ")}`;
 }
 
-function strikeRules(settings: Settings): Rule[] {
-  const { robots, strikes } = settings;
+function faultRules(settings: Settings): Rule[] {
+  const { robots, faults } = settings;
   const half = Array.from({ length: Math.floor(robots / 2) }, (_, robot) => robotName(robot));
-  return strikes.map((strike): Rule => {
-    const { fromMs } = strike;
-    const toMs = endMs(strike);
-    if (strike.kind === "cut") {
+  return faults.map((fault): Rule => {
+    const { fromMs } = fault;
+    const toMs = endMs(fault);
+    if (fault.kind === "cut") {
       return { kind: "partition", groups: [half], afterMs: fromMs, untilMs: toMs };
     }
     return {
       kind: "crash",
-      robots: [robotName(strike.robot)],
-      everyMs: STRIKE_WINDOW_MS,
+      robots: [robotName(fault.robot)],
+      everyMs: CRASH_WINDOW_MS,
       downMs: toMs - fromMs,
       afterMs: fromMs,
-      untilMs: fromMs + STRIKE_WINDOW_MS,
+      untilMs: fromMs + CRASH_WINDOW_MS,
     };
   });
 }
 
-function endMs({ fromMs, toMs = fromMs + OPEN_STRIKE_MS }: Strike): number {
+function endMs({ fromMs, toMs = fromMs + FAULT_MS_DEFAULT }: ManualFault): number {
   return toMs;
 }
 
-/** The strike of a kind that is in force at `nowMs`; a kill only when it is about `robot`. */
-export function strikeNow(
-  { strikes }: Settings,
-  kind: Strike["kind"],
+/**
+ * Returns the fault of this kind that is active at `nowMs`. A kill matches only if it targets
+ * `robot`.
+ */
+export function activeFault(
+  { faults }: Settings,
+  kind: ManualFault["kind"],
   robot: number | undefined,
   nowMs: number,
-): Strike | undefined {
-  return strikes.find(
+): ManualFault | undefined {
+  return faults.find(
     (each) =>
       each.kind === kind &&
       (each.kind === "cut" || each.robot === robot) &&
@@ -211,32 +213,32 @@ export function strikeNow(
   );
 }
 
-/** The part of the address after `#`. */
-export function addressOf(settings: Settings): string {
-  const { strikes, ...rest } = settings;
+/** Serializes settings as a URL fragment, without the `#`. */
+export function toFragment(settings: Settings): string {
+  const { faults, ...rest } = settings;
   const plain = Object.entries(rest).map(([name, value]) => [name, String(value)]);
-  const struck = strikes.map((strike) => {
-    const who = strike.kind === "kill" ? `${robotName(strike.robot)}:` : "";
-    return [strike.kind, `${who}${strike.fromMs}-${strike.toMs ?? ""}`];
+  const faultParams = faults.map((fault) => {
+    const target = fault.kind === "kill" ? `${robotName(fault.robot)}:` : "";
+    return [fault.kind, `${target}${fault.fromMs}-${fault.toMs ?? ""}`];
   });
-  return new URLSearchParams([...plain, ...struck] as [string, string][]).toString();
+  return new URLSearchParams([...plain, ...faultParams] as [string, string][]).toString();
 }
 
-/** What cannot be used is left as it is by default. */
-export function settingsFrom(address: string): Settings {
-  const given = new URLSearchParams(address);
+/** Parses a URL fragment. Missing or invalid values fall back to the defaults. */
+export function parseFragment(fragment: string): Settings {
+  const params = new URLSearchParams(fragment);
   const number = (name: Numbers): number => {
     const [min, max] = LIMITS[name];
-    const value = Number(given.get(name) ?? DEFAULT_SETTINGS[name]);
+    const value = Number(params.get(name) ?? DEFAULT_SETTINGS[name]);
     return Number.isInteger(value) ? Math.max(min, Math.min(max, value)) : DEFAULT_SETTINGS[name];
   };
-  const exchange = [...EXCHANGES, "all" as const].find((each) => each === given.get("exchange"));
-  const findings = ["all", ...Object.keys(FINDINGS)] as (Finding | "all")[];
-  const finding = findings.find((each) => each === given.get("finding"));
+  const exchange = [...EXCHANGES, "all" as const].find((each) => each === params.get("exchange"));
+  const strategies = ["all", ...Object.keys(STRATEGY_LABELS)] as (Strategy | "all")[];
+  const finding = strategies.find((each) => each === params.get("finding"));
   const robots = number("robots");
-  const strikes = [...given].flatMap(([name, value]) => strikeFrom(name, value, robots) ?? []);
+  const faults = [...params].flatMap(([name, value]) => parseFault(name, value, robots) ?? []);
   return {
-    seed: (given.get("seed") ?? "").slice(0, SEED_CHARS_MAX) || DEFAULT_SETTINGS.seed,
+    seed: (params.get("seed") ?? "").slice(0, SEED_CHARS_MAX) || DEFAULT_SETTINGS.seed,
     robots,
     words: number("words"),
     fanout: number("fanout"),
@@ -247,20 +249,20 @@ export function settingsFrom(address: string): Settings {
     delayMs: number("delayMs"),
     quietMs: number("quietMs"),
     lesson: number("lesson"),
-    strikes: strikes.slice(0, STRIKES_MAX),
+    faults: faults.slice(0, FAULTS_MAX),
   };
 }
 
-function strikeFrom(name: string, value: string, robots: number): Strike | undefined {
+function parseFault(name: string, value: string, robots: number): ManualFault | undefined {
   const [, robot, from, to] = /^(?:r(\d{1,4}):)?(\d{1,5})-(\d{1,5})?$/.exec(value) ?? [];
   if (from === undefined || Number(from) > TIME_MS_MAX) return undefined;
   const fromMs = Number(from);
-  // Whoever takes back at once what he did has done nothing.
+  // Ignore faults with no duration, such as one that the user undid immediately.
   if (to !== undefined && Number(to) <= fromMs) return undefined;
   const span = { fromMs, ...(to !== undefined && { toMs: Number(to) }) };
   if (name === "cut" && robot === undefined) return { kind: "cut", ...span };
-  const isThere = Number(robot) >= 1 && Number(robot) <= robots;
-  return name === "kill" && isThere
+  const exists = Number(robot) >= 1 && Number(robot) <= robots;
+  return name === "kill" && exists
     ? { kind: "kill", robot: Number(robot) - 1, ...span }
     : undefined;
 }

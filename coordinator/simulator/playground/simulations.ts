@@ -1,59 +1,44 @@
 /**
- * Has runs simulated in a worker. While people move a slider only the newest request counts.
+ * Runs simulations in a web worker. While a slider is being dragged, only the latest request is
+ * kept.
  *
  * @module
  */
-import { type Browser, find } from "../../ui/web/client/dom.ts";
+import { find } from "../../ui/web/client/dom.ts";
 import type { Scenario } from "../world/scenario.ts";
 import type { SimulatedRun } from "./simulator.ts";
 
-/** After so long people are told that they wait, and nobody waits for what is no longer wanted. */
-const PATIENCE_MS = 300;
-
-interface PageWorker {
-  addEventListener(
-    type: "message",
-    listener: (event: { readonly data: readonly SimulatedRun[] }) => void,
-  ): void;
-  addEventListener(type: "error", listener: (event: { readonly message: string }) => void): void;
-  postMessage(scenarios: readonly Scenario[], transfer: []): void;
-  terminate(): void;
-}
-
-export interface WorkerBrowser extends Browser {
-  readonly Worker: new (url: string) => PageWorker;
-}
+/** Delay before showing the busy indicator and aborting a superseded simulation. */
+const BUSY_DELAY_MS = 300;
 
 export class Simulations {
-  readonly #browser: WorkerBrowser;
   readonly #url: string;
   readonly #done: (runs: readonly SimulatedRun[]) => void;
-  #worker: PageWorker;
-  /** What the worker is at. */
+  #worker: Worker;
+  /** The request that the worker is processing. */
   #sent: readonly Scenario[] | undefined;
-  /** The newest request, until it is done. */
-  #wanted: readonly Scenario[] | undefined;
+  /** The latest request, until it completes. */
+  #latest: readonly Scenario[] | undefined;
 
-  /** @param done Takes the runs of the newest request. */
-  constructor(browser: WorkerBrowser, done: (runs: readonly SimulatedRun[]) => void) {
-    const program = find(browser, "#simulator").textContent ?? "";
+  /** @param done Receives the results of the latest request. */
+  constructor(done: (runs: readonly SimulatedRun[]) => void) {
+    const program = find("#simulator").textContent ?? "";
     this.#url = URL.createObjectURL(new Blob([program], { type: "text/javascript" }));
-    this.#browser = browser;
     this.#done = done;
     this.#worker = this.#newWorker();
   }
 
   request(scenarios: readonly Scenario[]): void {
-    this.#wanted = scenarios;
+    this.#latest = scenarios;
     if (this.#sent === undefined) this.#send(scenarios);
     setTimeout(() => {
-      if (this.#wanted !== scenarios) return;
-      this.#tell("Simulating…", true);
+      if (this.#latest !== scenarios) return;
+      this.#setStatus("Simulating…", true);
       if (this.#sent === scenarios) return;
       this.#worker.terminate();
       this.#worker = this.#newWorker();
       this.#send(scenarios);
-    }, PATIENCE_MS);
+    }, BUSY_DELAY_MS);
   }
 
   #send(scenarios: readonly Scenario[]): void {
@@ -61,27 +46,27 @@ export class Simulations {
     this.#worker.postMessage(scenarios, []);
   }
 
-  #newWorker(): PageWorker {
-    const worker = new this.#browser.Worker(this.#url);
-    worker.addEventListener("message", ({ data }) => {
+  #newWorker(): Worker {
+    const worker = new Worker(this.#url);
+    worker.addEventListener("message", ({ data }: MessageEvent<readonly SimulatedRun[]>) => {
       if (worker !== this.#worker) return;
-      const isWanted = this.#sent === this.#wanted;
+      const isLatest = this.#sent === this.#latest;
       this.#sent = undefined;
-      if (!isWanted) return this.#send(this.#wanted!);
-      this.#wanted = undefined;
-      this.#tell("", false);
+      if (!isLatest) return this.#send(this.#latest!);
+      this.#latest = undefined;
+      this.#setStatus("", false);
       this.#done(data);
     });
     worker.addEventListener("error", ({ message }) => {
       this.#sent = undefined;
-      this.#wanted = undefined;
-      this.#tell(`This run cannot be simulated here: ${message}`, false);
+      this.#latest = undefined;
+      this.#setStatus(`Simulation failed: ${message}`, false);
     });
     return worker;
   }
 
-  #tell(text: string, isBusy: boolean): void {
-    find(this.#browser, "#status").textContent = text;
-    find(this.#browser, "#rings").setAttribute("aria-busy", String(isBusy));
+  #setStatus(text: string, isBusy: boolean): void {
+    find("#status").textContent = text;
+    find("#rings").setAttribute("aria-busy", String(isBusy));
   }
 }

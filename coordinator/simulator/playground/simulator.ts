@@ -1,5 +1,5 @@
 /**
- * The program of the playground's worker: simulates the scenarios that it is sent, with the real robots.
+ * Entry point of the playground's web worker, which runs scenarios on the production robot engine.
  *
  * @module
  */
@@ -16,26 +16,20 @@ export interface SimulatedRun {
   readonly outcome: SimulationOutcome;
 }
 
-/** The part of a worker's surroundings that it uses. */
-interface WorkerScope {
-  addEventListener(
-    type: "message",
-    listener: (event: { readonly data: readonly Scenario[] }) => void,
-  ): void;
-  postMessage(runs: readonly SimulatedRun[], transfer: []): void;
-}
-
-const scope = globalThis as unknown as WorkerScope;
-
-scope.addEventListener("message", ({ data: scenarios }) => {
-  scope.postMessage(
-    scenarios.map((scenario) => simulated(scenario, scenarios.length > 1)),
-    [],
+/** The subset of the worker's global scope used here. */
+self.addEventListener("message", ({ data: scenarios }: MessageEvent<readonly Scenario[]>) => {
+  self.postMessage(
+    scenarios.map((scenario) => recordRun(scenario, scenarios.length > 1)),
+    { transfer: [] },
   );
 });
 
-/** @param wire Whether bytes are counted, which takes a while. */
-function simulated(scenario: Scenario, wire: boolean): SimulatedRun {
+/**
+ * Simulates and records a scenario.
+ *
+ * @param wire Whether to encode messages to count their bytes, which is slower.
+ */
+function recordRun(scenario: Scenario, wire: boolean): SimulatedRun {
   const blocks: RunBlock[] = [];
   const recording = new RunRecording(scenario, (block) => blocks.push(block));
   const outcome = simulate(scenario, { recorder: recording.step, checked: false, wire });

@@ -1,47 +1,47 @@
 /**
- * The kinds of events in a world, for the timing wheel.
+ * Event kinds scheduled on the simulator's timing wheel.
  *
  * @module
  */
 
-/** Kinds of events; in brackets what their subject and detail are. */
+/** Event kinds. Parentheses give each event's subject and detail fields. */
 export const EVENT = {
   /** A gossip tick is due (robot, generation). */
   tick: 1,
-  /** A tick that a fault has delayed (robot, generation). */
+  /** A tick delayed by a fault is due (robot, generation). */
   lateTick: 2,
   /** A message reaches its receiver's inbox (slot). */
   arrive: 3,
-  /** A slow robot gets to the next message of its inbox (robot, generation). */
+  /** A robot handles the next message in its inbox (robot, generation). */
   serve: 4,
-  /** A robot's next life begins (robot, the generation of the last one). */
+  /** A robot starts or restarts (robot, previous generation). */
   begin: 5,
-  /** A fault hits a process or the store (number of the strike). */
-  strike: 6,
-  /** A paused robot continues (robot, generation). */
+  /** A scheduled process or store fault is injected (fault index). */
+  fault: 6,
+  /** A paused robot resumes (robot, generation). */
   resume: 7,
-  /** A robot that must not live long dies (robot, generation). */
+  /** A robot in a crash loop crashes again (robot, generation). */
   die: 8,
   /** All faults end. */
   heal: 9,
-  /** The time for convergence is over. */
+  /** The convergence deadline expires. */
   end: 10,
-  /** A done robot takes its next step to victory (robot, generation). */
-  victory: 11,
-  /** A claim reaches the winner channel (robot, generation). */
+  /** A robot takes the next step in publishing its result (robot, generation). */
+  publish: 11,
+  /** A claim reaches the store (robot, generation). */
   claim: 12,
   /** The reply to a claim reaches its robot (robot, generation). */
   claimReply: 13,
-  /** The file is written (robot, generation). */
+  /** A write of the output file completes (robot, generation). */
   written: 14,
   /** A claimant notices that the store has lost its data, and repeats its claim (robot, generation). */
   reassert: 15,
-  /** A timer of a node is due (its number). */
+  /** A node's timer fires (timer ID). */
   timer: 16,
 } as const;
 
 /**
- * Whatever one event causes happens at least this much later, so that events which are closer
- * together can be taken from the wheel at once.
+ * Minimum delay between an event and any event it schedules. Events closer together than this can
+ * safely be dequeued as a batch.
  */
-export const SOON_US = 100;
+export const LOOKAHEAD_US = 100;

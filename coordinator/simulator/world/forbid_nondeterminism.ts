@@ -1,7 +1,7 @@
 /**
- * In virtual time a program must take time, randomness and timers from its node: those of the platform would
- * make runs differ. Within a run they throw and name the replacement; elsewhere in the process they work as
- * usual.
+ * Guards against nondeterminism. In virtual time, programs must get time, randomness and timers
+ * from their node. Inside a run, the platform's equivalents throw an error that names the
+ * replacement; elsewhere in the process they work normally.
  *
  * @module
  */
@@ -11,8 +11,8 @@ import { syncBuiltinESMExports } from "node:module";
 import timers from "node:timers";
 import timersPromises from "node:timers/promises";
 
-/** What is refused, and what to use instead. */
-const INSTEAD = {
+/** Forbidden APIs and their replacements. */
+const REPLACEMENTS = {
   setTimeout: "node.after or node.sleep",
   setInterval: "node.every",
   setImmediate: "node.after(0, …)",
@@ -25,23 +25,25 @@ const INSTEAD = {
   randomBytes: "node.random()",
   randomInt: "node.random()",
   fetch: "node.rpc or node.send",
-  "process.exit": "throw an error",
+  "process.exit": "a throw statement",
 } as const;
 
-/** Known to all that a run has set going, however late it comes. */
+/**
+ * Async context inherited by every task that a run starts, even if the task executes after the run.
+ */
 interface Run {
   isOver: boolean;
-  /** What to use instead of all that is refused. */
+  /** Overrides the replacement suggested in error messages. */
   readonly instead?: string;
 }
 
 const RUNS = new AsyncLocalStorage<Run>();
 
-/** The platform's functions that know of runs. */
+/** Proxies already installed, so that no function is wrapped twice. */
 const GUARDS = new WeakSet<object>();
 
-/** Does `work`, to which the platform's time, chance and timers are refused until it is done. */
-export async function withoutChance<T>(work: () => Promise<T>): Promise<T> {
+/** Runs `work` with the platform's clocks, randomness and timers forbidden until it settles. */
+export async function runDeterministicallyAsync<T>(work: () => Promise<T>): Promise<T> {
   guardPlatform();
   const run = { isOver: false };
   try {
@@ -52,11 +54,11 @@ export async function withoutChance<T>(work: () => Promise<T>): Promise<T> {
 }
 
 /**
- * The same for work that ends when it returns.
+ * Runs synchronous `work` with the platform's clocks, randomness and timers forbidden.
  *
- * @param instead What to use, for the message.
+ * @param instead Replacement to suggest in error messages.
  */
-export function withoutChanceNow<T>(instead: string, work: () => T): T {
+export function runDeterministically<T>(instead: string, work: () => T): T {
   guardPlatform();
   const run = { isOver: false, instead };
   try {
@@ -66,17 +68,23 @@ export function withoutChanceNow<T>(instead: string, work: () => T): T {
   }
 }
 
-/** Does `work` in real time, though a run asks for it: to show how far it is. */
-export function withChance(work: () => void): void {
+/** Runs `work` with the guards lifted, for example to report progress from inside a run. */
+export function allowNondeterminism(work: () => void): void {
   RUNS.exit(work);
 }
 
-/** The run that whoever asks belongs to; a promise that failed belongs to the one that it failed in. */
+/**
+ * Returns the run of the current async context. In an unhandled-rejection handler, this is the run
+ * in which the promise was rejected.
+ */
 export function currentRun(): object | undefined {
   return RUNS.getStore();
 }
 
-/** For good: to put back what others may have replaced since would take it from them. */
+/**
+ * Installs the guards permanently. Restoring the originals could undo patches applied later by
+ * other code.
+ */
 function guardPlatform(): void {
   for (const owner of [globalThis, timers, timersPromises]) {
     guard(owner, "setTimeout", "setTimeout");
@@ -86,7 +94,7 @@ function guardPlatform(): void {
   guard(globalThis, "fetch", "fetch");
   guard(Date, "now", "Date.now");
   guard(globalThis, "Date", "new Date");
-  // A date's constructor stays the one that everybody knows.
+  // Keep `date.constructor === Date` true now that `Date` is a proxy.
   Reflect.set(Date.prototype, "constructor", Date);
   guard(performance, "now", "performance.now");
   guard(Math, "random", "Math.random");
@@ -96,38 +104,45 @@ function guardPlatform(): void {
   guard(nodeCrypto, "randomBytes", "randomBytes");
   guard(nodeCrypto, "randomInt", "randomInt");
   guard(process, "exit", "process.exit");
-  // Those who import them by name see it, too.
+  // Apply the guards to named ESM imports too.
   syncBuiltinESMExports();
 }
 
 function guard<Name extends string>(
   owner: Record<Name, object>,
   name: Name,
-  what: keyof typeof INSTEAD,
+  api: keyof typeof REPLACEMENTS,
 ): void {
-  const bare = owner[name];
-  if (GUARDS.has(bare)) return;
-  type Any = (...given: unknown[]) => unknown;
-  const apply = (target: Any, self: unknown, given: unknown[]): unknown => {
-    refuseRuns(what, apply);
-    return Reflect.apply(target, self, given);
+  const original = owner[name];
+  if (GUARDS.has(original)) return;
+  type Any = (...args: unknown[]) => unknown;
+  const apply = (target: Any, self: unknown, args: unknown[]): unknown => {
+    throwIfInRun(api, apply);
+    return Reflect.apply(target, self, args);
   };
-  const construct = (target: Any, given: unknown[], newTarget: Any): object => {
-    // Dates can be made of numbers and texts, but not of now.
-    if (given.length === 0) refuseRuns(what, construct);
-    return Reflect.construct(target, given, newTarget) as object;
+  const construct = (target: Any, args: unknown[], newTarget: Any): object => {
+    // Only `new Date()` without arguments reads the clock.
+    if (args.length === 0) throwIfInRun(api, construct);
+    return Reflect.construct(target, args, newTarget) as object;
   };
-  const guarded = new Proxy(bare as Any, { apply, construct });
+  const guarded = new Proxy(original as Any, { apply, construct });
   GUARDS.add(guarded);
   Object.defineProperty(owner, name, { value: guarded, configurable: true, writable: true });
 }
 
-/** @param called What the program has called: the stack of the error begins where it did. */
-function refuseRuns(name: keyof typeof INSTEAD, called: (...given: never[]) => unknown): void {
+/**
+ * Throws if called during a run.
+ *
+ * @param called The proxy trap, omitted from the stack trace so that the trace starts in user code.
+ */
+function throwIfInRun(
+  name: keyof typeof REPLACEMENTS,
+  called: (...args: never[]) => unknown,
+): void {
   const run = RUNS.getStore();
   if (run?.isOver !== false) return;
   const error = new Error(
-    `${name} must not be used in virtual time because no run would be like another: use ${run.instead ?? INSTEAD[name]}`,
+    `${name} must not be used in virtual time because it is nondeterministic: use ${run.instead ?? REPLACEMENTS[name]}`,
   );
   Error.captureStackTrace(error, called);
   throw error;

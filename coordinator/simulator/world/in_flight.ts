@@ -1,43 +1,43 @@
 /**
- * Messages under way and in inboxes, field by field in typed arrays: a million of them are a few
- * large arrays and no garbage.
+ * Storage for in-flight and queued messages. The struct-of-arrays layout holds millions of messages
+ * without per-message allocation.
  *
  * @module
  */
 import { type MessageId, messageId, type RobotId } from "../../../robots/engine/ids.ts";
 import type { Draft, Message } from "../../../robots/engine/message.ts";
 
-/** Messages that a fresh store has room for; it doubles when it is full. */
-const MESSAGES_FIRST = 256;
+/** Initial capacity in messages; doubles when full. */
+const INITIAL_CAPACITY = 256;
 
 const WANTS = 1;
 const OFFERS = 2;
 const NONE = -1;
 
-/** Slots by number; a slot also has a place in one list, such as its receiver's inbox. */
+/** A pool of message slots. Each slot can be linked into one list, such as its receiver's inbox. */
 export class InFlight<Summary, Update> {
   #free = NONE;
   #used = 0;
-  #from = new Int32Array(MESSAGES_FIRST);
-  #to = new Int32Array(MESSAGES_FIRST);
-  #generations = new Int32Array(MESSAGES_FIRST);
-  #seqs = new Int32Array(MESSAGES_FIRST);
-  #lamports = new Uint32Array(MESSAGES_FIRST);
-  #flags = new Uint8Array(MESSAGES_FIRST);
-  #next = new Int32Array(MESSAGES_FIRST);
+  #from = new Int32Array(INITIAL_CAPACITY);
+  #to = new Int32Array(INITIAL_CAPACITY);
+  #generations = new Int32Array(INITIAL_CAPACITY);
+  #seqs = new Int32Array(INITIAL_CAPACITY);
+  #lamports = new Uint32Array(INITIAL_CAPACITY);
+  #flags = new Uint8Array(INITIAL_CAPACITY);
+  #next = new Int32Array(INITIAL_CAPACITY);
   readonly #summaries: (Summary | undefined)[] = [];
   readonly #updates: (Update | undefined)[] = [];
   readonly #bytes: (Uint8Array | undefined)[] = [];
 
-  /** Slots in use and free slots. */
+  /** Total number of slots, used or free. */
   get capacity(): number {
     return this.#next.length;
   }
 
   /**
-   * Keeps a copy of `message` and returns its slot.
+   * Stores a copy of `message` and returns its slot.
    *
-   * @param bytes What arrives instead of the message, when a fault has changed it on the way.
+   * @param bytes Encoded form to deliver instead, for example after corruption by a fault.
    */
   put(
     from: number,
@@ -66,7 +66,7 @@ export class InFlight<Summary, Update> {
     return this.#to[slot]!;
   }
 
-  /** The id that its sender has given to a message. */
+  /** Returns the ID of the message in a slot. */
   messageId(slot: number, from: RobotId): MessageId {
     return messageId({ from, generation: this.#generations[slot]!, seq: this.#seqs[slot]! });
   }
@@ -75,7 +75,7 @@ export class InFlight<Summary, Update> {
     return this.#bytes[slot];
   }
 
-  /** Fills `into` with the message of a slot. */
+  /** Copies the message in a slot to `into`. */
   load(slot: number, from: RobotId, into: Draft<Summary, Update>): void {
     const flags = this.#flags[slot]!;
     into.from = from;
@@ -116,17 +116,17 @@ export class InFlight<Summary, Update> {
 
   #grow(): void {
     const size = this.#next.length * 2;
-    this.#from = grown(this.#from, new Int32Array(size));
-    this.#to = grown(this.#to, new Int32Array(size));
-    this.#generations = grown(this.#generations, new Int32Array(size));
-    this.#seqs = grown(this.#seqs, new Int32Array(size));
-    this.#lamports = grown(this.#lamports, new Uint32Array(size));
-    this.#flags = grown(this.#flags, new Uint8Array(size));
-    this.#next = grown(this.#next, new Int32Array(size));
+    this.#from = copyInto(this.#from, new Int32Array(size));
+    this.#to = copyInto(this.#to, new Int32Array(size));
+    this.#generations = copyInto(this.#generations, new Int32Array(size));
+    this.#seqs = copyInto(this.#seqs, new Int32Array(size));
+    this.#lamports = copyInto(this.#lamports, new Uint32Array(size));
+    this.#flags = copyInto(this.#flags, new Uint8Array(size));
+    this.#next = copyInto(this.#next, new Int32Array(size));
   }
 }
 
-function grown<T extends Int32Array | Uint32Array | Uint8Array>(from: T, to: T): T {
+function copyInto<T extends Int32Array | Uint32Array | Uint8Array>(from: T, to: T): T {
   to.set(from);
   return to;
 }

@@ -1,10 +1,10 @@
 /**
- * Delivers messages from inboxes to robots: at once, unless the robot is down, paused, slow or busy
- * with earlier ones. Like a Redis stream, an inbox is bounded and outlives its robot.
+ * Delivers messages to robots. Delivery is immediate unless the robot is down, paused, slow or has
+ * a backlog. Like a Redis stream, an inbox is bounded and survives restarts.
  *
  * @module
  */
-import { EVENT, SOON_US } from "./events.ts";
+import { EVENT, LOOKAHEAD_US } from "./events.ts";
 import type { InFlight } from "./in_flight.ts";
 import { Inboxes } from "./inboxes.ts";
 import type { Nodes } from "./population.ts";
@@ -18,14 +18,14 @@ export interface InboxDeliveryOptions {
   readonly population: Nodes;
   readonly wheel: TimingWheel;
   readonly faults: WorldFaults;
-  readonly witness: Pick<SimulationObserver, "overflowed" | "queued">;
+  readonly observer: Pick<SimulationObserver, "overflowed" | "queued">;
   readonly inFlight: Pick<
     InFlight<unknown, unknown>,
     "from" | "to" | "drop" | "link" | "next" | "messageId"
   >;
-  /** Whether a robot can receive anything now. */
-  readonly acts: (robot: number) => boolean;
-  /** Lets its receiver take in the message of a slot, and frees the slot. */
+  /** Returns whether a robot is up and not paused. */
+  readonly isActive: (robot: number) => boolean;
+  /** Delivers the message in a slot and frees the slot. */
   readonly receive: (slot: number) => void;
 }
 
@@ -41,44 +41,44 @@ export class InboxDelivery {
   }
 
   arrive(slot: number, nowUs: number): void {
-    const { inFlight, acts, receive, faults } = this.#options;
+    const { inFlight, isActive, receive, faults } = this.#options;
     const robot = inFlight.to(slot);
-    const waits = this.#inboxes.backlog(robot) > 0;
-    if (acts(robot) && !waits && faults.slowUs(robot, nowUs) === 0) receive(slot);
+    const hasBacklog = this.#inboxes.backlog(robot) > 0;
+    if (isActive(robot) && !hasBacklog && faults.slowUs(robot, nowUs) === 0) receive(slot);
     else this.#queue(robot, slot, nowUs);
   }
 
-  /** A slow robot handles its next message. */
+  /** Delivers a robot's oldest queued message. */
   serve(robot: number, nowUs: number): void {
     const slot = this.#inboxes.take(robot);
     if (slot < 0) return;
     this.#options.receive(slot);
-    if (this.#options.acts(robot)) this.#goOn(robot, nowUs);
+    if (this.#options.isActive(robot)) this.#scheduleNext(robot, nowUs);
   }
 
-  /** A robot begins or resumes: it receives the waiting messages. */
+  /** Starts delivering the backlog of a robot that has started or resumed. */
   drain(robot: number, nowUs: number): void {
-    this.#goOn(robot, nowUs);
+    this.#scheduleNext(robot, nowUs);
   }
 
   #queue(robot: number, slot: number, nowUs: number): void {
-    const { inFlight, witness, acts, population } = this.#options;
+    const { inFlight, observer, isActive, population } = this.#options;
     const backlog = this.#inboxes.backlog(robot);
     if (backlog >= this.#inboxMax) {
       const from = inFlight.from(slot);
-      witness.overflowed(from, robot, inFlight.messageId(slot, population.ids[from]!));
+      observer.overflowed(from, robot, inFlight.messageId(slot, population.ids[from]!));
       inFlight.drop(slot);
       return;
     }
     this.#inboxes.add(robot, slot);
-    witness.queued(robot, backlog + 1);
-    // If the inbox was empty, the message is next; the others follow.
-    if (backlog === 0 && acts(robot))
+    observer.queued(robot, backlog + 1);
+    // Only the first queued message needs scheduling; each delivery schedules the next.
+    if (backlog === 0 && isActive(robot))
       this.#serveLater(robot, population.generations[robot]!, nowUs);
   }
 
-  /** Delivers the rest of an inbox. */
-  #goOn(robot: number, nowUs: number): void {
+  /** Schedules the next delivery if the inbox is not empty. */
+  #scheduleNext(robot: number, nowUs: number): void {
     if (this.#inboxes.backlog(robot) === 0) return;
     this.#serveLater(robot, this.#options.population.generations[robot]!, nowUs);
   }
@@ -86,7 +86,7 @@ export class InboxDelivery {
   #serveLater(robot: number, generation: number, nowUs: number): void {
     const { faults, wheel } = this.#options;
     wheel.schedule(
-      nowUs + Math.max(faults.slowUs(robot, nowUs), SOON_US),
+      nowUs + Math.max(faults.slowUs(robot, nowUs), LOOKAHEAD_US),
       EVENT.serve,
       robot,
       generation,

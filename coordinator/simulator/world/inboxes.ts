@@ -1,16 +1,16 @@
 /**
- * Messages that wait for robots. Like a Redis stream, an inbox outlives its robot.
+ * Per-robot message queues. Like a Redis stream, an inbox survives restarts.
  *
  * @module
  */
 import type { InFlight } from "./in_flight.ts";
 
-/** A link for each slot. */
+/** Access to the linked-list pointer of each message slot. */
 type Links = Pick<InFlight<unknown, unknown>, "link" | "next">;
 
 const NONE = -1;
 
-/** Queues of slots of {@linkcode InFlight}, one for each robot. */
+/** One FIFO queue of {@linkcode InFlight} slots per robot. */
 export class Inboxes {
   readonly #messages: Links;
   readonly #heads: Int32Array;
@@ -36,7 +36,7 @@ export class Inboxes {
     this.#backlogs[robot]! += 1;
   }
 
-  /** Takes the oldest slot out; -1 when there is none. */
+  /** Removes and returns the oldest slot, or -1 if the inbox is empty. */
   take(robot: number): number {
     const slot = this.#heads[robot]!;
     if (slot < 0) return NONE;

@@ -1,27 +1,29 @@
 /**
- * The network of a world: every message passes the fault plan, takes some time, and reaches an
- * inbox. Messages are encoded only where a fault changes bytes, or if the caller requires it.
+ * The simulated network: applies the fault plan and latency to each message. Messages are encoded
+ * only if a fault needs their bytes or the `wire` option is set.
  *
  * @module
  */
 import { KeyedRandom } from "../../../robots/engine/random.ts";
 import type { Message } from "../../../robots/engine/message.ts";
 import type { ReplicaCodec } from "../../../robots/engine/replica.ts";
-import type { MessageContext } from "../../../robots/faults/fate.ts";
+import type { MessageContext } from "../../../robots/faults/outcome.ts";
 import type { FaultInjector } from "../../../robots/faults/fault_injector.ts";
 import { encodeMessage } from "../../../robots/runtime/envelope.ts";
-import { EVENT, SOON_US } from "./events.ts";
+import { EVENT, LOOKAHEAD_US } from "./events.ts";
 import { InFlight } from "./in_flight.ts";
 import type { Population } from "./population.ts";
 import type { Scenario } from "./scenario.ts";
 import { type TimingWheel, WHEEL_US_MAX } from "./timing_wheel.ts";
 import type { SimulationObserver } from "./observer.ts";
 
-/** Message numbers of one life: the lives of a robot must not share draws. */
+/**
+ * Sequence numbers reserved per generation, so that a restarted robot gets different random values.
+ */
 const GENERATION_MESSAGES = 1 << 22;
 
-/** Reused for every message, for the fault layer. */
-type MutablePassage = { -readonly [K in keyof MessageContext]: MessageContext[K] };
+/** Context for the fault injector, reused across messages to avoid allocation. */
+type MutableContext = { -readonly [K in keyof MessageContext]: MessageContext[K] };
 
 export interface MediumOptions<Summary, Update> {
   readonly scenario: Scenario;
@@ -29,7 +31,7 @@ export interface MediumOptions<Summary, Update> {
   readonly codec: ReplicaCodec<Summary, Update>;
   readonly wheel: TimingWheel;
   readonly injector: FaultInjector;
-  readonly witness: Pick<
+  readonly observer: Pick<
     SimulationObserver<Summary, Update, never>,
     "sent" | "lost" | "rejected" | "altered"
   >;
@@ -42,7 +44,7 @@ export class Medium<Summary, Update> {
   readonly #latencies: KeyedRandom;
   readonly #latencyUs: number;
   readonly #jitterUs: number;
-  readonly #passage: MutablePassage;
+  readonly #context: MutableContext;
   #faulty: boolean;
   #message: Message<Summary, Update> | undefined;
   #messages = 0;
@@ -53,10 +55,10 @@ export class Medium<Summary, Update> {
     const { scenario, injector } = options;
     this.#options = options;
     this.#latencies = new KeyedRandom(`${scenario.seed}:latencies`);
-    this.#latencyUs = Math.max(Math.round(scenario.latencyMs * 1000), SOON_US);
+    this.#latencyUs = Math.max(Math.round(scenario.latencyMs * 1000), LOOKAHEAD_US);
     this.#jitterUs = Math.round(scenario.latencyJitterMs * 1000);
     this.#faulty = !injector.idle;
-    this.#passage = {
+    this.#context = {
       from: "",
       to: "",
       fromKey: 0,
@@ -68,81 +70,85 @@ export class Medium<Summary, Update> {
     };
   }
 
-  /** Messages sent. */
+  /** Number of messages sent. */
   get messages(): number {
     return this.#messages;
   }
 
-  /** Messages sent that carried words. */
+  /** Number of sent messages that carried words. */
   get payloads(): number {
     return this.#payloads;
   }
 
-  /** Of all messages sent; 0 unless every one is encoded. */
+  /** Total bytes sent; 0 unless the `wire` option is set. */
   get bytes(): number {
     return this.#bytes;
   }
 
-  /** From now on nothing goes wrong; what is under way keeps its fate. */
+  /** Stops injecting faults. Messages already in flight are unaffected. */
   heal(): void {
     this.#faulty = false;
   }
 
   /** Sends a copy of `message`. */
   send(from: number, to: number, message: Message<Summary, Update>, nowUs: number): void {
-    const { population, witness, wire, codec } = this.#options;
+    const { population, observer, wire, codec } = this.#options;
     this.#messages += 1;
     const carriesWords = population.carriesWords?.(message) ?? message.update !== undefined;
     if (carriesWords) this.#payloads += 1;
     if (wire) this.#bytes += encodeMessage(message, codec).length;
-    witness.sent(from, to, message);
-    if (this.#faulty) this.#judge(from, to, message, nowUs);
-    else this.#launch(from, to, to, message, 0, undefined, nowUs);
+    observer.sent(from, to, message);
+    if (this.#faulty) this.#applyFaults(from, to, message, nowUs);
+    else this.#scheduleArrival(from, to, to, message, 0, undefined, nowUs);
   }
 
-  #judge(from: number, to: number, message: Message<Summary, Update>, nowUs: number): void {
-    const { injector, population, witness } = this.#options;
-    const passage = this.#passage;
-    passage.from = population.ids[from]!;
-    passage.to = population.ids[to]!;
-    passage.fromKey = population.keys[from]!;
-    passage.toKey = population.keys[to]!;
-    passage.seq = sequence(message);
-    passage.sinceStartMs = nowUs / 1000;
-    passage.carriesUpdate = message.update !== undefined;
+  #applyFaults(from: number, to: number, message: Message<Summary, Update>, nowUs: number): void {
+    const { injector, population, observer } = this.#options;
+    const context = this.#context;
+    context.from = population.ids[from]!;
+    context.to = population.ids[to]!;
+    context.fromKey = population.keys[from]!;
+    context.toKey = population.keys[to]!;
+    context.seq = sequence(message);
+    context.sinceStartMs = nowUs / 1000;
+    context.carriesUpdate = message.update !== undefined;
     this.#message = message;
-    const fate = injector.judge(passage);
-    switch (fate.kind) {
+    const outcome = injector.evaluate(context);
+    switch (outcome.kind) {
       case "pass":
-        this.#launch(from, to, to, message, 0, undefined, nowUs);
+        this.#scheduleArrival(from, to, to, message, 0, undefined, nowUs);
         return;
       case "drop":
-        witness.lost(from, to, message, fate.rule);
+        observer.lost(from, to, message, outcome.rule);
         return;
       case "reject":
-        witness.rejected(from, to, message, fate.rule);
+        observer.rejected(from, to, message, outcome.rule);
         return;
       case "deliver":
-        for (const { rule, count } of fate.firings) {
-          witness.altered(from, to, message, rule, count);
+        for (const { rule, count } of outcome.firings) {
+          observer.altered(from, to, message, rule, count);
         }
-        for (const [i, { delayMs, bytes, toSender }] of fate.copies.entries()) {
-          this.#launch(from, to, toSender ? from : to, message, delayMs, bytes, nowUs, i);
+        for (const [i, { delayMs, bytes, toSender }] of outcome.copies.entries()) {
+          this.#scheduleArrival(from, to, toSender ? from : to, message, delayMs, bytes, nowUs, i);
         }
         return;
       default:
-        fate satisfies never;
+        outcome satisfies never;
     }
   }
 
-  /** @param copy Which of several copies it is: each takes its own time. */
-  #launch(
+  /**
+   * Schedules a message's arrival.
+   *
+   * @param copy Index of the duplicate; each one gets its own latency.
+   */
+  #scheduleArrival(
     from: number,
     to: number,
     receiver: number,
     message: Message<Summary, Update>,
     delayMs: number,
-    damaged: Uint8Array | undefined,
+    corrupted: Uint8Array | undefined,
     nowUs: number,
     copy = 0,
   ): void {
@@ -154,15 +160,15 @@ export class Medium<Summary, Update> {
       travelUs += Math.floor(this.#latencies.next() * this.#jitterUs);
     }
     const atUs = nowUs + travelUs + Math.round(delayMs * 1000);
-    // It would arrive after the end of the simulation.
+    // The message would arrive after the simulation ends.
     if (atUs > WHEEL_US_MAX) return;
-    const bytes = damaged ?? (wire ? encodeMessage(message, this.#options.codec) : undefined);
+    const bytes = corrupted ?? (wire ? encodeMessage(message, this.#options.codec) : undefined);
     const slot = this.inFlight.put(from, receiver, message, bytes);
     wheel.schedule(atUs, EVENT.arrive, slot, 0);
   }
 }
 
-/** A number that no other message of its sender has. */
+/** Returns a message number that is unique across the sender's generations. */
 function sequence({ generation, seq }: Message<unknown, unknown>): number {
   return (seq + Math.imul(generation - 1, GENERATION_MESSAGES)) | 0;
 }

@@ -8,50 +8,63 @@ import type { SimulationObserver } from "./observer.ts";
 import type { World } from "./world.ts";
 import type { WorldFaults } from "./world_faults.ts";
 
+/** Statistics and violations of one simulated run. */
 export interface SimulationOutcome {
-  /** Of everything that happened, in order: 16 hexadecimal digits. */
+  /**
+   * Hash of all steps in order, as 16 hex digits. The same scenario always produces the same hash.
+   */
   readonly traceHash: string;
-  /** Ticks, deliveries and everything else that was taken from the timing wheel. */
+  /** Number of events processed, such as ticks, deliveries and timers. */
   readonly events: number;
+  /** Duration of the run in virtual milliseconds. */
   readonly virtualMs: number;
-  /** Gossip periods from healing until every robot knew every word; `undefined`: they never did. */
+  /**
+   * Gossip periods from the end of faults to convergence; `undefined` if the run did not converge.
+   */
   readonly rounds: number | undefined;
-  /** Messages handed to the medium, and those of them that carried words. */
+  /** Number of messages sent, including dropped ones. */
   readonly messages: number;
+  /** Number of sent messages that carried an update. For custom systems, equal to `messages`. */
   readonly payloads: number;
-  /** Of all messages, if every one was encoded. */
+  /** Total bytes sent. Present only if every message was encoded. */
   readonly bytes?: number;
-  /** Incarnations, including the first ones. */
+  /** Number of process starts, including each node's first. */
   readonly generations: number;
-  /** How often each rule of the plan fired, by its index. */
+  /** Number of times each fault rule fired, by rule index. */
   readonly fired: readonly number[];
   /**
-   * Robots that reported "done" while another one still lacked a word: quiescence is a heuristic.
+   * Number of "done" reports made while another robot was missing a word. Always 0 for custom
+   * systems.
    */
   readonly earlyDone: number;
-  /** Robots that reported "done", over all incarnations. */
+  /** Number of "done" reports across all generations. Always 0 for custom systems. */
   readonly done: number;
+  /** Violations in chronological order; empty if the run passed. */
   readonly violations: readonly Violation[];
 }
 
-/** @param quiescence How often robots reported "done", for systems that have it. */
+/**
+ * Collects the outcome of a finished run.
+ *
+ * @param quiescence Counts of "done" reports, if the system makes them.
+ */
 export function outcomeOf<Summary, Update, View>(
   world: World<Summary, Update, View>,
-  witness: SimulationObserver<Summary, Update, View>,
+  observer: SimulationObserver<Summary, Update, View>,
   faults: WorldFaults,
   quiescence: Pick<SimulationOutcome, "done" | "earlyDone"> = { done: 0, earlyDone: 0 },
 ): SimulationOutcome {
   return {
-    traceHash: witness.traceHash,
+    traceHash: observer.traceHash,
     events: world.events,
     virtualMs: world.nowUs / 1000,
     rounds: world.rounds,
     messages: world.medium.messages,
     payloads: world.medium.payloads,
     ...(world.medium.bytes > 0 && { bytes: world.medium.bytes }),
-    generations: world.generations.begun,
+    generations: world.processes.startCount,
     fired: faults.injector.fired,
     ...quiescence,
-    violations: witness.violations,
+    violations: observer.violations,
   };
 }

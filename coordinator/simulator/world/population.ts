@@ -1,5 +1,5 @@
 /**
- * What lives in a world: the nodes of one system. The world knows no more of a system than this.
+ * The interface through which the simulator drives the nodes of any system.
  *
  * @module
  */
@@ -7,21 +7,21 @@ import type { RobotId } from "../../../robots/engine/ids.ts";
 import type { Message } from "../../../robots/engine/message.ts";
 import type { Random } from "../../../robots/engine/random.ts";
 import type { Effects } from "../../../robots/engine/robot.ts";
-import type { Cancel } from "../../../robots/engine/surroundings.ts";
+import type { Cancel } from "../../../robots/engine/environment.ts";
 import type { MessageContent } from "./step.ts";
 
-/** What a node of a world can do: {@linkcode Effects}, and timers, which end with its life. */
+/** {@linkcode Effects} plus timers, which are canceled when the node crashes. */
 export interface WorldEffects<Summary, Update> extends Effects<Summary, Update> {
   /**
-   * Calls `action` later with the time of the node's clock. If the node is paused, it is called
-   * when the node resumes. Only for the node that acts now.
+   * Sets a timer for the currently executing node. `action` receives the node's local time and is
+   * deferred while the node is paused.
    */
   after(delayMs: number, action: (nowMs: number) => void): Cancel;
 }
 
-/** One life of a node: the engine's robot is one, and whatever else takes the same inputs. */
+/** One generation of a node. The gossip engine's `Robot` implements this interface. */
 export interface Actor<Summary, Update> {
-  /** Called when an incarnation begins. */
+  /** Called when the node starts. */
   start?(nowMs: number, effects: WorldEffects<Summary, Update>): void;
   tick(nowMs: number, random: Random, effects: Effects<Summary, Update>): void;
   receive(
@@ -33,42 +33,46 @@ export interface Actor<Summary, Update> {
 }
 
 /**
- * Nodes by number, from 0.
- *
- * @typeParam View What checkers see of a node.
+ * All nodes of a simulation, addressed by zero-based index. @typeParam View The view of a node
+ * exposed to checkers.
  */
 export interface Population<Summary, Update, View> {
   readonly size: number;
   readonly ids: readonly RobotId[];
-  /** A hash of each name, for draws: a node has the same luck in a smaller world. */
+  /**
+   * Hash of each node ID, used to key random values so that they stay stable when other nodes are
+   * removed.
+   */
   readonly keys: Int32Array;
-  /** Incarnations so far. */
+  /** Latest generation of each node. */
   readonly generations: Int32Array;
-  /** The node, while it runs. */
+  /** Returns the node, or `undefined` while it is down. */
   robot(index: number): Actor<Summary, Update> | undefined;
-  /** Looks at the memory of a node, at its first part and then at its second, and changes nothing. */
-  glance(index: number): number;
-  look(index: number): number;
-  livedMs(index: number, nowUs: number): number;
-  /** Begins the next incarnation of a node. */
+  /**
+   * The prefetch methods read a node's engine or replica state only to load it into the CPU cache.
+   */
+  prefetchEngine(index: number): number;
+  prefetchReplica(index: number): number;
+  uptimeMs(index: number, nowUs: number): number;
+  /** Starts the next generation of a node. */
   begin(index: number, nowUs: number, clockMs: number): void;
   end(index: number): void;
-  /** Whether a node may lose for good what it keeps between its lives. */
+  /** Returns whether a fault may wipe the node's persistent state. */
   mayForget(index: number): boolean;
   forget(index: number): void;
   /** Called when all faults have ended. */
   heal?(): void;
   view(index: number, clockMs: () => number): View;
-  /** Indexes of the words that a node knows, for traces. Absent: the system has none. */
+  /** Returns the indexes of a node's words, for traces. Omitted by systems without words. */
   knows?(index: number): number[];
-  /** Whether a message carries words. @default when it has an update */
+  /** Returns whether a message carries words. @default true if the message has an update */
   carriesWords?(message: Message<Summary, Update>): boolean;
   /** The content of a message, for traces. */
   contentOf(message: Message<Summary, Update>): MessageContent;
 }
 
-/** The nodes of any system, where messages do not matter. */
+/** The part of {@linkcode Population} that does not depend on message types. */
 export type Nodes = Pick<
   Population<unknown, unknown, unknown>,
-  "size" | "ids" | "keys" | "generations" | "livedMs" | "begin" | "end" | "mayForget" | "forget"
+  "size" | "ids" | "keys" | "generations" | "uptimeMs" | "begin" | "end" | "mayForget" | "forget"
 >;

@@ -1,12 +1,12 @@
 /**
- * The processes of a world: which robots run, are paused or are down, and how the process faults of
- * the plan affect them. After a crash the backoff of the real supervisor applies.
+ * Tracks whether each simulated robot is up, paused or down, and applies process faults. Restarts
+ * after a panic use the production supervisor's backoff.
  *
  * @module
  */
 import type { KeyedRandom } from "../../../robots/engine/random.ts";
 import { RestartPolicy } from "../../run/policy/restart_policy.ts";
-import { EVENT, SOON_US } from "./events.ts";
+import { EVENT, LOOKAHEAD_US } from "./events.ts";
 import type { Nodes } from "./population.ts";
 import type { TimingWheel } from "./timing_wheel.ts";
 import type { SimulationObserver } from "./observer.ts";
@@ -19,64 +19,67 @@ const PAUSED = 2;
 export interface SimulatedProcessesOptions {
   readonly population: Nodes;
   readonly wheel: TimingWheel;
-  readonly witness: Pick<SimulationObserver, "began" | "ended" | "forgot" | "paused" | "resumed">;
+  readonly observer: Pick<
+    SimulationObserver,
+    "started" | "ended" | "forgot" | "paused" | "resumed"
+  >;
   readonly draws: KeyedRandom;
   readonly faults: WorldFaults;
-  /** An incarnation has begun: it needs ticks, and the messages in its inbox. */
-  readonly began: (robot: number, nowUs: number) => void;
-  readonly resumed: (robot: number, nowUs: number) => void;
-  readonly ended: (robot: number) => void;
+  /** Called when a robot starts, to schedule its ticks and drain its inbox. */
+  readonly onStart: (robot: number, nowUs: number) => void;
+  readonly onResume: (robot: number, nowUs: number) => void;
+  readonly onExit: (robot: number) => void;
 }
 
 export class SimulatedProcesses {
   readonly #options: SimulatedProcessesOptions;
   readonly #states: Uint8Array;
   readonly #policies = new Map<number, RestartPolicy>();
-  /** How long each robot that is about to die will be down. */
+  /** Downtime for each robot with a pending crash-loop crash. */
   readonly #downMs = new Map<number, number>();
-  #living = 0;
-  #begun = 0;
+  #activeCount = 0;
+  #startCount = 0;
 
   constructor(options: SimulatedProcessesOptions) {
     this.#options = options;
     this.#states = new Uint8Array(options.population.size);
   }
 
-  /** Incarnations begun. */
-  get begun(): number {
-    return this.#begun;
+  /** Total number of process starts. */
+  get startCount(): number {
+    return this.#startCount;
   }
 
-  get all(): boolean {
-    return this.#living === this.#states.length;
+  get allActive(): boolean {
+    return this.#activeCount === this.#states.length;
   }
 
-  generations(robot: number): boolean {
+  isAlive(robot: number): boolean {
     return this.#states[robot] !== DOWN;
   }
 
-  /** Whether a robot is running. */
-  acts(robot: number): boolean {
+  /** Returns whether a robot is up and not paused. */
+  isActive(robot: number): boolean {
     return this.#states[robot] === UP;
   }
 
   begin(robot: number, nowUs: number): void {
-    const { population, witness, faults, began, wheel } = this.#options;
+    const { population, observer, faults, onStart, wheel } = this.#options;
     population.begin(robot, nowUs, faults.clockMs(robot, nowUs));
     this.#states[robot] = UP;
-    this.#living += 1;
-    this.#begun += 1;
+    this.#activeCount += 1;
+    this.#startCount += 1;
     const generation = population.generations[robot]!;
-    witness.began(robot, generation);
-    began(robot, nowUs);
-    if (faults.healed || faults.generations.idle) return;
-    const death = faults.generations.deathAfterStart(robot, nowUs / 1000);
+    observer.started(robot, generation);
+    onStart(robot, nowUs);
+    if (faults.healed || faults.lifecycle.idle) return;
+    const death = faults.lifecycle.crashAfterStart(robot, nowUs / 1000);
     if (death === undefined) return;
     this.#downMs.set(robot, death.downMs);
     wheel.schedule(nowUs + us(death.afterMs), EVENT.die, robot, generation);
   }
 
-  /** Begins the life after the `generation`-th, if that has not happened yet. */
+  /** Restarts a robot, unless it has already restarted since `generation`. */
   beginAfter(robot: number, generation: number, nowUs: number): void {
     if (
       this.#states[robot] === DOWN &&
@@ -86,59 +89,61 @@ export class SimulatedProcesses {
     }
   }
 
-  /** Ends a life as kill -9 does; the next one begins after `downMs`. */
-  crash(robot: number, downMs: number, why: string, nowUs: number): void {
-    this.#end(robot, false, why, undefined);
+  /** Crashes a robot as if by SIGKILL and restarts it after `downMs`. */
+  crash(robot: number, downMs: number, reason: string, nowUs: number): void {
+    this.#end(robot, false, reason, undefined);
     this.#restart(robot, downMs, nowUs);
   }
 
-  /** A robot ended its own life over something that must never happen. */
-  panic(robot: number, why: string, nowUs: number): void {
+  /** Stops a robot that detected an invariant violation, and restarts it with backoff. */
+  panic(robot: number, reason: string, nowUs: number): void {
     const { population, draws } = this.#options;
-    const livedMs = population.livedMs(robot, nowUs);
-    this.#end(robot, true, why, undefined);
+    const uptimeMs = population.uptimeMs(robot, nowUs);
+    this.#end(robot, true, reason, undefined);
     let policy = this.#policies.get(robot);
     if (policy === undefined) this.#policies.set(robot, (policy = new RestartPolicy()));
     draws.select(population.keys[robot]!, population.generations[robot], EVENT.begin);
-    const delayMs = policy.died(livedMs, draws.next);
+    const delayMs = policy.recordCrash(uptimeMs, draws.next);
     if (delayMs !== undefined) this.#restart(robot, delayMs, nowUs);
   }
 
-  /** A robot in a crash loop dies again. */
+  /** Performs the next crash of a crash loop. */
   die(robot: number, generation: number, nowUs: number): void {
     const { population } = this.#options;
-    if (!this.generations(robot) || population.generations[robot] !== generation) return;
+    if (!this.isAlive(robot) || population.generations[robot] !== generation) return;
     this.crash(robot, this.#downMs.get(robot)!, "crash-loop", nowUs);
   }
 
   resume(robot: number, generation: number, nowUs: number): void {
-    const { population, witness, resumed } = this.#options;
+    const { population, observer, onResume } = this.#options;
     if (this.#states[robot] !== PAUSED || population.generations[robot] !== generation) return;
     this.#states[robot] = UP;
-    this.#living += 1;
-    witness.resumed(robot);
-    resumed(robot, nowUs);
+    this.#activeCount += 1;
+    observer.resumed(robot);
+    onResume(robot, nowUs);
   }
 
-  /** A process fault hits. Nothing happens to robots that it cannot hit now. */
-  strike({ kind, rule, robot, forMs }: RuleFault, nowUs: number): void {
-    const { population, witness, faults } = this.#options;
-    if (!this.generations(robot)) return;
+  /**
+   * Injects a process fault. Does nothing if the fault does not apply in the robot's current state.
+   */
+  inject({ kind, rule, robot, forMs }: RuleFault, nowUs: number): void {
+    const { population, observer, faults } = this.#options;
+    if (!this.isAlive(robot)) return;
     if (kind === "pause") {
-      if (this.acts(robot)) {
-        faults.note(rule);
+      if (this.isActive(robot)) {
+        faults.recordFiring(rule);
         this.#pause(robot, forMs, rule, nowUs);
       }
       return;
     }
     if (kind === "crash-amnesia") {
-      // The last copy of a word would be lost for good, which no protocol survives.
+      // Never destroy the last copy of a word: no protocol could recover from that.
       if (!population.mayForget(robot)) return;
       population.forget(robot);
     }
-    faults.note(rule);
+    faults.recordFiring(rule);
     this.#end(robot, false, kind, rule);
-    if (kind === "crash-amnesia") witness.forgot(robot);
+    if (kind === "crash-amnesia") observer.forgot(robot);
     this.#restart(robot, forMs, nowUs);
   }
 
@@ -147,24 +152,24 @@ export class SimulatedProcesses {
     const { generations } = this.#options.population;
     for (let robot = 0; robot < this.#states.length; robot++) {
       this.resume(robot, generations[robot]!, nowUs);
-      if (!this.generations(robot)) this.begin(robot, nowUs);
+      if (!this.isAlive(robot)) this.begin(robot, nowUs);
     }
   }
 
   #pause(robot: number, forMs: number, rule: number, nowUs: number): void {
-    const { wheel, witness, population } = this.#options;
+    const { wheel, observer, population } = this.#options;
     this.#states[robot] = PAUSED;
-    this.#living -= 1;
-    witness.paused(robot, rule);
+    this.#activeCount -= 1;
+    observer.paused(robot, rule);
     wheel.schedule(nowUs + us(forMs), EVENT.resume, robot, population.generations[robot]!);
   }
 
-  #end(robot: number, panicked: boolean, why: string, rule: number | undefined): void {
-    const { population, witness, ended } = this.#options;
-    if (this.#states[robot] === UP) this.#living -= 1;
+  #end(robot: number, panicked: boolean, reason: string, rule: number | undefined): void {
+    const { population, observer, onExit } = this.#options;
+    if (this.#states[robot] === UP) this.#activeCount -= 1;
     this.#states[robot] = DOWN;
-    witness.ended(robot, panicked, why, rule);
-    ended(robot);
+    observer.ended(robot, panicked, reason, rule);
+    onExit(robot);
     population.end(robot);
   }
 
@@ -175,5 +180,5 @@ export class SimulatedProcesses {
 }
 
 function us(timeMs: number): number {
-  return Math.max(Math.round(timeMs * 1000), SOON_US);
+  return Math.max(Math.round(timeMs * 1000), LOOKAHEAD_US);
 }

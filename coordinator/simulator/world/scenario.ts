@@ -1,6 +1,6 @@
 /**
- * A scenario: everything that decides a simulated run, as data. The same scenario gives the same run,
- * to the byte, on every machine; replay files hold nothing else.
+ * Scenarios: the complete input of a simulated run. A scenario produces an identical run on every
+ * machine.
  *
  * @module
  */
@@ -8,53 +8,79 @@ import type { Exchange } from "../../../robots/engine/robot.ts";
 import { STRATEGY_NAMES, type StrategyName } from "../../../robots/reconcile/strategy.ts";
 import type { FaultPlan } from "../../../robots/faults/plan.ts";
 
-/** One gossip tick of one robot that a scenario leaves out: shrinking takes away what is not needed. */
+/** A tick that the shrinker removed from a scenario. */
 export interface SkippedTick {
-  /** From 0. */
+  /** Zero-based robot index. */
   readonly robot: number;
-  /** From 0, over all incarnations of the robot. */
+  /** Zero-based tick number, counted across restarts. */
   readonly tick: number;
 }
 
-/** Those that can reconcile words: `delta` is for types that number their updates. */
+/**
+ * Strategies that can reconcile words. `delta` is excluded because it needs sequence-numbered
+ * updates.
+ */
 export const WORD_STRATEGIES: readonly StrategyName[] = STRATEGY_NAMES.filter(
   (name) => name !== "delta",
 );
 
+/**
+ * The complete input of a simulated run. Spread {@linkcode DEFAULT_SCENARIO} to get the defaults.
+ */
 export interface Scenario {
-  /** `secret`, or the module of a system. */
+  /** `secret`, or the name or module path of another system. @default "secret" */
   readonly system: string;
-  /** Decides everything that is drawn: deal, phases, peers, latencies, faults. */
+  /**
+   * Seed for all randomness: shares, tick phases, peer selection, latencies and faults.
+   *
+   * @default "1"
+   */
   readonly seed: string;
-  /** Named r1, r2 and so on. */
+  /** Number of nodes, named r1, r2 and so on. @default 10 */
   readonly robots: number;
+  /** Number of words in the secret (secret only). @default 64 */
   readonly words: number;
+  /** Number of robots that start with each word (secret only). @default 2 */
   readonly copies: number;
+  /** Gossip exchange mode (secret only). @default "push-pull" */
   readonly exchange: Exchange;
-  /** How robots find out what another one lacks. Absent: they tell which words they know. */
+  /** Reconciliation strategy (secret only). By default, robots exchange bitsets of known words. */
   readonly strategy?: StrategyName;
+  /** Number of peers contacted per tick (secret only). @default 1 */
   readonly fanout: number;
+  /** Interval between a node's ticks, in milliseconds. @default 100 */
   readonly gossipMs: number;
+  /**
+   * Milliseconds without new words before a complete robot reports done (secret only).
+   *
+   * @default 300
+   */
   readonly quietMs: number;
+  /** Maximum number of queued messages per node; further messages are dropped. @default 1024 */
   readonly inboxMax: number;
-  /** What a message takes: `latencyMs` and up to `latencyJitterMs` more, uniform. Above 0. */
+  /** Minimum message latency in milliseconds. Must be positive. @default 1 */
   readonly latencyMs: number;
+  /** Maximum extra latency in milliseconds, uniformly distributed. @default 9 */
   readonly latencyJitterMs: number;
-  /** Whether all robots tick at the same moments, as in the rounds of theory. */
+  /** Whether all robots tick simultaneously, as in the synchronous round model. @default false */
   readonly synchronous: boolean;
-  /** Active until {@linkcode faultsMs}. */
+  /** Fault plan, active until {@linkcode faultsMs}. @default no rules */
   readonly plan: FaultPlan;
   /**
-   * When all faults end. 0 means never, as in theory; then convergence counts from the start, and
-   * only rules about messages and partitions apply.
+   * Time at which faults and client operations end, in milliseconds. With 0 there is no fault
+   * phase: convergence is measured from the start, no client operations run, and message and
+   * partition rules stay active throughout.
+   *
+   * @default 0
    */
   readonly faultsMs: number;
-  /** Gossip periods after that within which every robot must know every word. */
+  /** Convergence deadline, in gossip periods after {@linkcode faultsMs}. @default 80 */
   readonly convergenceRoundsMax: number;
+  /** Ticks to skip. Set by the shrinker. @default [] */
   readonly skippedTicks?: readonly SkippedTick[];
 }
 
-/** The usual robots of `hearsay sim`, without faults. */
+/** The default scenario of `hearsay sim`: ten robots and no faults. */
 export const DEFAULT_SCENARIO: Scenario = {
   system: "secret",
   seed: "1",
@@ -75,8 +101,9 @@ export const DEFAULT_SCENARIO: Scenario = {
 };
 
 /**
- * Gossip periods after healing within which `robots` must agree. Push-pull needs some log2 n; the
- * slowest of a million runs with pull alone needs three times as many, and quiet robots tick on.
+ * Returns the convergence deadline in gossip periods after faults end. Push-pull needs about
+ * log2(n) rounds, the slowest of a million pull-only runs needs three times that, and the quiet
+ * period adds more.
  */
 export function convergenceRounds(robots: number): number {
   return 40 + 10 * Math.ceil(Math.log2(Math.max(robots, 2)));

@@ -1,15 +1,15 @@
 /**
- * Runs a scenario.
+ * Runs a scenario of the secret simulation.
  *
  * @module
  */
 import type { Message } from "../../../robots/engine/message.ts";
 import type { ReplicaCodec } from "../../../robots/engine/replica.ts";
 import { SYNC_CODEC } from "../../../robots/engine/state_replica.ts";
-import type { RobotView, Truth } from "../invariants/checker.ts";
+import type { RobotView, GroundTruth } from "../invariants/checker.ts";
 import { contentFreeCheckers, secretCheckers } from "../invariants/checkers.ts";
 import type { QuiescenceHonesty } from "../invariants/quiescence_honesty.ts";
-import { Watch } from "../invariants/watch.ts";
+import { CheckerSet } from "../invariants/checker_set.ts";
 import { UPDATE_BYTES_MAX } from "../../../robots/secret/secret_replica.ts";
 import { secretCodec } from "../../../robots/secret/codec.ts";
 import { ResultPublishing } from "./secret/result_publishing.ts";
@@ -21,30 +21,41 @@ import type { Scenario } from "./scenario.ts";
 import type { Recorder } from "./step.ts";
 import { TimingWheel } from "./timing_wheel.ts";
 import { SimulationObserver } from "./observer.ts";
-import { CROWD, World } from "./world.ts";
+import { LARGE_CLUSTER_ROBOTS, World } from "./world.ts";
 import { WorldFaults } from "./world_faults.ts";
 
+/** Options for one simulated run. */
 export interface SimulateOptions {
-  /** Receives every step; slows the run down tenfold. */
+  /** Called with every step. Makes the run about ten times slower. */
   readonly recorder?: Recorder;
-  /** @default true */
+  /** Whether to run the invariant checkers (secret only). @default true */
   readonly checked?: boolean;
-  /** Encodes every message, and not only those that a fault damages. @default false */
+  /** Encode every message, not just those corrupted by a fault (secret only). @default false */
   readonly wire?: boolean;
   /**
-   * Ends as soon as every robot knows every word, also under faults; then there is no winner, and
-   * rounds count from the start. @default false
+   * Stop as soon as every robot knows every word, even during faults (secret only). No winner is
+   * chosen, and rounds are counted from the start.
+   *
+   * @default false
    */
   readonly untilConverged?: boolean;
-  /** Whether all robots share one body; not with checkers or a recorder. @default for a crowd */
-  readonly oneBody?: boolean;
-  /** A wheel to use, emptied first: many small runs save the making of one each. */
+  /**
+   * Reuse one object for all robots to save memory (secret only). Incompatible with checkers and
+   * recorders.
+   *
+   * @default true for unobserved runs of 1,000 or more robots
+   */
+  readonly sharedState?: boolean;
+  /**
+   * A timing wheel to clear and reuse, which speeds up batches of small runs.
+   *
+   * @default a new wheel
+   */
   readonly wheel?: TimingWheel;
 }
 
 /**
- * Runs `scenario` to its end: faults, healing, convergence or the end of its patience; or to the
- * first thing that a checker objects to.
+ * Runs `scenario` until it completes, reaches its convergence deadline or violates an invariant.
  */
 export function simulate(scenario: Scenario, options: SimulateOptions = {}): SimulationOutcome {
   const { recorder, checked = true } = options;
@@ -53,64 +64,67 @@ export function simulate(scenario: Scenario, options: SimulateOptions = {}): Sim
     const population = new SyncedPopulation(scenario, strategy);
     const { secret } = population;
     const checkers = checked ? contentFreeCheckers(truthOf(scenario, secret)) : undefined;
-    const watch = checkers && new Watch<RobotView, Message<undefined, Uint8Array>>(checkers.all);
-    const inhabitants = { scenario, population, secret, codec: SYNC_CODEC, watch };
-    return live(inhabitants, checkers?.honesty, options);
+    const checkerSet =
+      checkers && new CheckerSet<RobotView, Message<undefined, Uint8Array>>(checkers.all);
+    const setup = { scenario, population, secret, codec: SYNC_CODEC, checkerSet };
+    return runWorld(setup, checkers?.honesty, options);
   }
-  const looked = checked || recorder !== undefined;
-  const oneBody = options.oneBody ?? (!looked && scenario.robots >= CROWD);
-  const population = new SecretPopulation(scenario, oneBody);
+  const isObserved = checked || recorder !== undefined;
+  const sharedState =
+    options.sharedState ?? (!isObserved && scenario.robots >= LARGE_CLUSTER_ROBOTS);
+  const population = new SecretPopulation(scenario, sharedState);
   const checkers = checked ? secretCheckers(truthOf(scenario, population)) : undefined;
-  const watch = checkers && new Watch(checkers.all);
+  const checkerSet = checkers && new CheckerSet(checkers.all);
   const codec = secretCodec(words);
-  const inhabitants = { scenario, population, secret: population, codec, watch };
-  return live(inhabitants, checkers?.honesty, options);
+  const setup = { scenario, population, secret: population, codec, checkerSet };
+  return runWorld(setup, checkers?.honesty, options);
 }
 
-interface Inhabitants<Summary, Update> {
+interface WorldSetup<Summary, Update> {
   readonly scenario: Scenario;
   readonly population: Population<Summary, Update, RobotView>;
-  /** The same, as those see them who look at what robots know. */
+  /** The underlying population, which exposes each robot's words. */
   readonly secret: SecretPopulation;
   readonly codec: ReplicaCodec<Summary, Update>;
-  readonly watch: Watch<RobotView, Message<Summary, Update>> | undefined;
+  readonly checkerSet: CheckerSet<RobotView, Message<Summary, Update>> | undefined;
 }
 
-function live<Summary, Update>(
-  { scenario, population, secret, codec, watch }: Inhabitants<Summary, Update>,
+function runWorld<Summary, Update>(
+  { scenario, population, secret, codec, checkerSet }: WorldSetup<Summary, Update>,
   honesty: QuiescenceHonesty | undefined,
   { recorder, wire = false, untilConverged = false, wheel = new TimingWheel() }: SimulateOptions,
 ): SimulationOutcome {
   wheel.clear();
   const faults = new WorldFaults(scenario, population);
-  const witness = new SimulationObserver({ population, faults, watch, recorder });
+  const observer = new SimulationObserver({ population, faults, checkerSet, recorder });
   const world = new World({
     scenario,
     population,
     codec,
     wheel,
     faults,
-    witness,
+    observer,
     wire,
     untilConverged,
-    publishing: (generations, nowUs) =>
+    publishing: (processes, nowUs) =>
       new ResultPublishing({
         population: secret,
         wheel,
         faults,
-        witness,
-        crash: (robot, why) => generations.crash(robot, scenario.gossipMs, why, nowUs()),
-        wrong: (robot) => generations.panic(robot, "the whole is not the secret", nowUs()),
+        observer,
+        crash: (robot, reason) => processes.crash(robot, scenario.gossipMs, reason, nowUs()),
+        onMismatch: (robot) =>
+          processes.panic(robot, "the reconstructed result differs from the secret", nowUs()),
       }),
   });
   world.run();
-  return outcomeOf(world, witness, faults, {
+  return outcomeOf(world, observer, faults, {
     earlyDone: honesty?.earlyCount ?? 0,
     done: honesty?.doneCount ?? 0,
   });
 }
 
-function truthOf(scenario: Scenario, population: SecretPopulation): Truth {
+function truthOf(scenario: Scenario, population: SecretPopulation): GroundTruth {
   const { robots, exchange, fanout, quietMs, inboxMax } = scenario;
   const { words } = population;
   return { robots, words, exchange, fanout, quietMs, inboxMax, updateBytesMax: UPDATE_BYTES_MAX };

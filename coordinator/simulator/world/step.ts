@@ -1,35 +1,39 @@
 /**
- * The steps of a simulated run, for traces and to compare two runs.
+ * Step records of a simulated run, used for traces and for comparing runs.
  *
  * @module
  */
 
-/** Robots are numbered from 0; times are milliseconds of true time since the run began. */
+/** One step of a run. Robot indexes are zero-based; `atMs` is the virtual time since the start. */
 export type SimulationStep = { readonly atMs: number } & (
-  | ({ readonly kind: "life-began"; readonly robot: number; readonly generation: number } & Knows)
-  /** `rule`: the one that ended it, if one did. */
-  | {
-      readonly kind: "life-ended";
+  | ({
+      readonly kind: "generation-started";
       readonly robot: number;
-      readonly why: string;
+      readonly generation: number;
+    } & KnownWords)
+  /** A robot crashed. `rule` is the index of the responsible fault rule, if any. */
+  | {
+      readonly kind: "generation-ended";
+      readonly robot: number;
+      readonly reason: string;
       readonly rule?: number;
     }
   | { readonly kind: "ticked"; readonly robot: number }
   | { readonly kind: "tick-lost"; readonly robot: number }
-  | ({ readonly kind: "sent" } & Passed)
-  /** The fault layer dropped it. `rule`: index into the plan. */
-  | ({ readonly kind: "lost"; readonly rule: number } & Passed)
+  | ({ readonly kind: "sent" } & MessageStep)
+  /** A message was dropped by the fault rule at index `rule`. */
+  | ({ readonly kind: "lost"; readonly rule: number } & MessageStep)
   /** A rule simulated a full inbox. */
-  | ({ readonly kind: "rejected"; readonly rule: number } & Passed)
-  /** A message from `robot` found the inbox of `peer` full. */
-  | ({ readonly kind: "overflowed" } & Refused)
-  /** A rule delayed, duplicated or damaged it. */
-  | ({ readonly kind: "altered"; readonly rule: number; readonly count: number } & Passed)
-  /** `robot` takes in what `peer` has sent; what it sends in answer follows. */
-  | ({ readonly kind: "received" } & Passed)
-  | ({ readonly kind: "learned"; readonly robot: number } & Knows)
-  /** `robot` could not decode a message of `peer`. */
-  | ({ readonly kind: "refused"; readonly reason: string } & Refused)
+  | ({ readonly kind: "rejected"; readonly rule: number } & MessageStep)
+  /** A message from `robot` was dropped because the inbox of `peer` was full. */
+  | ({ readonly kind: "overflowed" } & MessageRoute)
+  /** A rule delayed, duplicated or corrupted a message. */
+  | ({ readonly kind: "altered"; readonly rule: number; readonly count: number } & MessageStep)
+  /** `robot` received a message from `peer`. Any reply is a later step. */
+  | ({ readonly kind: "received" } & MessageStep)
+  | ({ readonly kind: "learned"; readonly robot: number } & KnownWords)
+  /** `robot` could not decode a message from `peer`. */
+  | ({ readonly kind: "refused"; readonly reason: string } & MessageRoute)
   | {
       readonly kind: "operated";
       readonly robot: number;
@@ -53,19 +57,19 @@ export type SimulationStep = { readonly atMs: number } & (
     }
 );
 
-export interface Refused {
+export interface MessageRoute {
   readonly robot: number;
   readonly peer: number;
   readonly messageId: string;
 }
 
-/** What a robot knows after the step: indexes of words, ascending. */
-export interface Knows {
+/** Indexes of the words that a robot knows after the step, in ascending order. */
+export interface KnownWords {
   /** Absent for systems without words. */
   readonly knows?: readonly number[];
 }
 
-export type Passed = {
+export type MessageStep = {
   readonly robot: number;
   readonly peer: number;
   readonly messageId: string;

@@ -1,6 +1,7 @@
 /**
- * Swarm testing (Groce et al. 2012): each seed draws which faults there are and how strong, and how
- * the robots are set. A mix that leaves most things out finds what a mix of everything hides.
+ * Swarm testing (Groce et al. 2012): each seed selects a few fault kinds, their parameters and the
+ * robot settings. Small random subsets expose bugs that are masked when all faults are enabled at
+ * once.
  *
  * @module
  */
@@ -11,7 +12,7 @@ import { SwarmRandom } from "./swarm_random.ts";
 import { convergenceRounds, DEFAULT_SCENARIO, type Scenario } from "./scenario.ts";
 import { drawRule } from "./swarm_rules.ts";
 
-/** What a swarm varies besides faults, unless it is fixed. */
+/** Scenario settings that {@linkcode swarmScenario} randomizes unless they are listed as fixed. */
 export type Adjustable =
   | "copies"
   | "exchange"
@@ -25,28 +26,33 @@ export type Adjustable =
 const RULES_MIN = 2;
 const RULES_MAX = 8;
 
-/** In gossip periods. */
+/** Duration of the fault phase, in gossip periods. */
 const PHASE_PERIODS_MIN = 5;
 const PHASE_PERIODS_MAX = 15;
 
-/** Push-pull is what robots do by default, so it comes most often. */
+/** Push-pull is the default mode, so it has twice the weight. */
 const EXCHANGES: readonly Exchange[] = ["push-pull", "push-pull", "pull", "push"];
 
-/** Kinds that strike only what the secret's robots have: a store, a claim, a share to lose. */
-function isOfSecret(kind: RuleKind): boolean {
-  return isLate(kind) || kind === "crash-amnesia";
+/**
+ * Returns whether a fault kind targets the store, a claim or a share, which only the secret
+ * simulation has.
+ */
+function isSecretOnly(kind: RuleKind): boolean {
+  return affectsPublishing(kind) || kind === "crash-amnesia";
 }
 
-/** Whether rules of `kind` show only after some robot is done, which must happen while there are faults. */
-function isLate(kind: RuleKind): boolean {
+/** Returns whether a fault kind has an effect only if a robot finishes during the fault phase. */
+function affectsPublishing(kind: RuleKind): boolean {
   return kind === "crash-at-claim" || kind === "crash-at-write" || familyOf(kind) === "store";
 }
 
 /**
- * The scenario of `seed`: `base` with everything drawn that a swarm varies. Its rules come before
- * those that are drawn.
+ * Derives a scenario with two to eight random fault rules and randomized settings (Groce et al.
+ * 2012, "Swarm Testing").
  *
- * @param fixed Stays as in `base`.
+ * @param base Starting scenario. Its rules precede the generated ones.
+ * @param seed Determines the result, and becomes the scenario's seed.
+ * @param fixed Settings that keep their values from `base`; none by default.
  */
 export function swarmScenario(
   base: Scenario,
@@ -59,56 +65,68 @@ export function swarmScenario(
   const possible =
     base.system === DEFAULT_SCENARIO.system
       ? RULE_KINDS
-      : RULE_KINDS.filter((kind) => !isOfSecret(kind));
-  const kinds = first.different(first.whole(RULES_MIN, RULES_MAX), possible);
-  const late = kinds.some(isLate);
-  const drawn = drawRobots(base, first, late);
-  for (const name of fixed) keep(drawn, base, name);
-  const dice = new SwarmRandom(draws, base.robots, base.gossipMs, drawn.faultsMs);
-  const rules = kinds.map((kind) => windowed(drawRule(kind, dice), dice));
-  const given = base.plan.rules;
-  const plan = { ...base.plan, rules: given.length > 0 ? [...given, ...rules] : rules };
+      : RULE_KINDS.filter((kind) => !isSecretOnly(kind));
+  const kinds = first.sample(first.integer(RULES_MIN, RULES_MAX), possible);
+  const needsPublishing = kinds.some(affectsPublishing);
+  const drawn = drawSettings(base, first, needsPublishing);
+  for (const name of fixed) restoreSetting(drawn, base, name);
+  const random = new SwarmRandom(draws, base.robots, base.gossipMs, drawn.faultsMs);
+  const rules = kinds.map((kind) => maybeAddWindow(drawRule(kind, random), random));
+  const baseRules = base.plan.rules;
+  const plan = { ...base.plan, rules: baseRules.length > 0 ? [...baseRules, ...rules] : rules };
   const scenario = { ...base, ...drawn, seed, plan };
   scenario.convergenceRoundsMax = roundsAllowed(scenario);
   return scenario;
 }
 
-/** What {@linkcode Adjustable} names; jitter goes with latency. */
-type Robots = { -readonly [K in Adjustable | "latencyJitterMs"]: Scenario[K] };
+/** The randomized settings. Fixing the latency also fixes the jitter. */
+type SwarmSettings = { -readonly [K in Adjustable | "latencyJitterMs"]: Scenario[K] };
 
-function drawRobots({ robots, gossipMs }: Scenario, dice: SwarmRandom, late: boolean): Robots {
-  const periods = dice.whole(late ? PHASE_PERIODS_MAX - 3 : PHASE_PERIODS_MIN, PHASE_PERIODS_MAX);
+function drawSettings(
+  { robots, gossipMs }: Scenario,
+  random: SwarmRandom,
+  needsPublishing: boolean,
+): SwarmSettings {
+  const periods = random.integer(
+    needsPublishing ? PHASE_PERIODS_MAX - 3 : PHASE_PERIODS_MIN,
+    PHASE_PERIODS_MAX,
+  );
   return {
-    copies: Math.min(robots, dice.chance(0.7) ? 2 : dice.whole(1, 4)),
-    exchange: dice.of(EXCHANGES),
-    fanout: dice.chance(0.7) ? 1 : dice.chance(0.9) ? dice.whole(2, 3) : dice.whole(4, 8),
-    quietMs: dice.whole(0, late ? 2 : 4) * gossipMs,
-    inboxMax: dice.chance(0.8) ? 1024 : dice.whole(1, 16),
+    copies: Math.min(robots, random.chance(0.7) ? 2 : random.integer(1, 4)),
+    exchange: random.pick(EXCHANGES),
+    fanout: random.chance(0.7)
+      ? 1
+      : random.chance(0.9)
+        ? random.integer(2, 3)
+        : random.integer(4, 8),
+    quietMs: random.integer(0, needsPublishing ? 2 : 4) * gossipMs,
+    inboxMax: random.chance(0.8) ? 1024 : random.integer(1, 16),
     latencyMs: 1,
-    latencyJitterMs: dice.of([0, 9, gossipMs / 2, gossipMs]),
-    synchronous: dice.chance(0.1),
+    latencyJitterMs: random.pick([0, 9, gossipMs / 2, gossipMs]),
+    synchronous: random.chance(0.1),
     faultsMs: periods * gossipMs,
   };
 }
 
-/** Restores the fixed values. */
-function keep(drawn: Robots, base: Scenario, name: Adjustable): void {
+/** Restores a fixed setting from `base`. */
+function restoreSetting(drawn: SwarmSettings, base: Scenario, name: Adjustable): void {
   Object.assign(drawn, { [name]: base[name] });
   if (name === "latencyMs") drawn.latencyJitterMs = base.latencyJitterMs;
 }
 
-/** `rule`, sometimes with a time window. */
-function windowed(rule: Rule, dice: SwarmRandom): Rule {
-  if (dice.chance(0.5)) return rule;
-  const { phaseMs } = dice;
-  const afterMs = dice.chance(0.5) ? dice.whole(0, Math.floor(phaseMs * 0.7)) : 0;
-  const untilMs = dice.whole(Math.floor(afterMs + phaseMs * 0.1) + 1, phaseMs);
+/** Restricts `rule` to a random time window with probability 0.5. */
+function maybeAddWindow(rule: Rule, random: SwarmRandom): Rule {
+  if (random.chance(0.5)) return rule;
+  const { phaseMs } = random;
+  const afterMs = random.chance(0.5) ? random.integer(0, Math.floor(phaseMs * 0.7)) : 0;
+  const untilMs = random.integer(Math.floor(afterMs + phaseMs * 0.1) + 1, phaseMs);
   return { ...rule, afterMs, untilMs };
 }
 
 /**
- * Gossip periods that robots get to converge after healing: the usual time, and what may still hold
- * them up: the quiet period, twice if a clock goes back, and what began while there were faults.
+ * Returns the convergence deadline in gossip periods after faults end: the base deadline, plus two
+ * quiet periods (a backward clock jump restarts the first), plus delays left over from the fault
+ * phase.
  */
 export function roundsAllowed(scenario: Omit<Scenario, "convergenceRoundsMax">): number {
   const { robots, gossipMs, quietMs, faultsMs, latencyMs, latencyJitterMs } = scenario;

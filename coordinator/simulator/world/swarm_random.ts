@@ -1,16 +1,16 @@
 /**
- * What a swarm draws: numbers, sizes, names and times, all from one seed and cheaply.
+ * Seeded generators for the numbers, durations and robot names used in swarm testing.
  *
  * @module
  */
 import { KeyedRandom } from "../../../robots/engine/random.ts";
 
-/** Rates are drawn with this resolution, so that they read well. */
+/** Rates are multiples of 0.001, to keep fault plans readable. */
 const RATE_STEPS = 1000;
 
 export class SwarmRandom {
   readonly robots: number;
-  /** The gossip period, the unit of all times. */
+  /** The gossip period, to which all generated durations are scaled. */
   readonly periodMs: number;
   readonly phaseMs: number;
   readonly #draws: KeyedRandom;
@@ -26,41 +26,41 @@ export class SwarmRandom {
     return this.#draws.next() < probability;
   }
 
-  /** A whole number from `min` to `max`, both included. */
-  whole(min: number, max: number): number {
+  /** Returns an integer from `min` to `max`, inclusive. */
+  integer(min: number, max: number): number {
     return min + Math.floor(this.#draws.next() * (max - min + 1));
   }
 
-  of<T>(choices: readonly T[]): T {
-    return choices[this.whole(0, choices.length - 1)]!;
+  pick<T>(choices: readonly T[]): T {
+    return choices[this.integer(0, choices.length - 1)]!;
   }
 
-  /** `count` different ones of `choices`, each set equally likely (Floyd's algorithm). */
-  different<T>(count: number, choices: readonly T[]): T[] {
+  /** Samples `count` distinct elements uniformly (Floyd's algorithm). */
+  sample<T>(count: number, choices: readonly T[]): T[] {
     const chosen: number[] = [];
     for (let top = choices.length - count; top < choices.length; top++) {
-      const candidate = this.whole(0, top);
+      const candidate = this.integer(0, top);
       chosen.push(chosen.includes(candidate) ? top : candidate);
     }
     return chosen.map((index) => choices[index]!);
   }
 
-  /** Whole milliseconds from `min` to `max` gossip periods; at least 1. */
+  /** Returns a duration of `min` to `max` gossip periods, rounded to at least 1 ms. */
   periods(min: number, max: number): number {
     const { periodMs } = this;
     return Math.max(1, Math.round((min + this.#draws.next() * (max - min)) * periodMs));
   }
 
-  /** A share above 0: mostly small, at times large, rarely everything. */
+  /** Returns a rate in (0, 1]: usually small, sometimes large, occasionally 1. */
   rate(): number {
     const size = this.#draws.next();
     if (size > 0.88) return 1;
     const max = size > 0.5 ? 0.9 : 0.3;
-    return this.whole(1, max * RATE_STEPS) / RATE_STEPS;
+    return this.integer(1, max * RATE_STEPS) / RATE_STEPS;
   }
 
-  /** A number from `min` to `max`, as many near one as near the other on a logarithmic scale. */
-  spread(min: number, max: number): number {
+  /** Returns a log-uniformly distributed number from `min` to `max`. */
+  logUniform(min: number, max: number): number {
     const value = min * (max / min) ** this.#draws.next();
     return Math.max(min, Math.min(max, Number(value.toPrecision(3))));
   }
@@ -69,19 +69,22 @@ export class SwarmRandom {
     return this.chance(0.5) ? value : -value;
   }
 
-  /** Up to `max` different robots, at least one, and not all of them when there are several. */
-  some(max: number): string[] {
+  /** Returns 1 to `max` distinct robot names. Never returns all robots unless there is only one. */
+  robotNames(max: number): string[] {
     const { robots } = this;
-    const count = this.whole(1, Math.max(1, Math.min(max, robots - 1)));
-    const first = this.whole(0, robots - 1);
+    const count = this.integer(1, Math.max(1, Math.min(max, robots - 1)));
+    const first = this.integer(0, robots - 1);
     const step = this.#coprimeStep();
     return Array.from({ length: count }, (_, i) => `r${((first + i * step) % robots) + 1}`);
   }
 
-  /** A step that visits every robot once before it comes back. */
+  /**
+   * Returns a stride coprime to the number of robots, so that stepping by it visits each robot
+   * once.
+   */
   #coprimeStep(): number {
     const { robots } = this;
-    let step = this.whole(1, Math.max(1, robots - 1));
+    let step = this.integer(1, Math.max(1, robots - 1));
     while (gcd(step, robots) !== 1) step = (step % robots) + 1;
     return step;
   }

@@ -1,27 +1,28 @@
 /**
- * A timing wheel of two levels on typed arrays (Varghese and Lauck 1987, "Hashed and Hierarchical
- * Timing Wheels"): the next event of millions is found in constant time and without garbage. Events
- * that are due together come in the order in which they were put in, so nothing depends on chance.
+ * A two-level timing wheel on typed arrays (Varghese and Lauck 1987, "Hashed and Hierarchical
+ * Timing Wheels"). Finds the next of millions of events in constant time without allocating.
+ * Simultaneous events are returned in insertion order, which keeps runs deterministic.
  *
  * @module
  */
+import { InvalidValueError } from "../../../robots/errors.ts";
 
-/** Slots a level: the near one has one for each microsecond of the present window of 65.5 ms. */
+/** Slots per level. The near level has one slot per microsecond of the current 65.5 ms window. */
 const SLOTS = 1 << 16;
 const SLOT_MASK = SLOTS - 1;
 
-/** Latest time that can be scheduled, in microseconds: all windows together, some 71 minutes. */
+/** Latest time that can be scheduled, in microseconds (about 71 minutes). */
 export const WHEEL_US_MAX = SLOTS * SLOTS - 1;
 
-/** Events that a fresh wheel has room for; it doubles when it is full. */
-const EVENTS_FIRST = 1024;
+/** Initial capacity in events; doubles when full. */
+const INITIAL_CAPACITY = 1024;
 
-/** An event is four integers side by side, so that it comes from memory in one piece. */
+/** Each event is stored as four adjacent integers, for cache locality. */
 const FIELDS = 4;
 const NEXT = 0;
 const AT_US = 1;
 const SUBJECT = 2;
-/** The detail, and in its lowest bits the kind. */
+/** Packs the event's detail (high bits) and kind (low bits). */
 const DETAIL = 3;
 
 const KIND_BITS = 5;
@@ -29,11 +30,11 @@ const KIND_MASK = (1 << KIND_BITS) - 1;
 
 const NONE = -1;
 
-/** Lists of events by slot, with a bit for each slot that has any. */
+/** One linked list of events per slot, with a bitmap of non-empty slots. */
 class Level {
   readonly heads = new Int32Array(SLOTS).fill(NONE);
   readonly tails = new Int32Array(SLOTS);
-  /** Bit s % 32 of word s / 32: slot s has events. */
+  /** Bit `s % 32` of word `s / 32` is set if slot `s` has events. */
   readonly #used = new Int32Array(SLOTS / 32);
   readonly #usedWords = new Int32Array(SLOTS / 1024);
 
@@ -49,7 +50,7 @@ class Level {
     this.tails[slot] = event;
   }
 
-  /** Takes the first event out of a slot that has one. */
+  /** Removes and returns the first event of a non-empty slot. */
   shift(slot: number, events: Int32Array): number {
     const event = this.heads[slot]!;
     const after = events[event + NEXT]!;
@@ -58,7 +59,7 @@ class Level {
     return event;
   }
 
-  /** Empties a slot and returns its first event, from which the others follow. */
+  /** Empties a slot and returns the head of its list. */
   take(slot: number): number {
     const first = this.heads[slot]!;
     this.heads[slot] = NONE;
@@ -66,7 +67,7 @@ class Level {
     return first;
   }
 
-  /** The first slot at or after `from` that has events; -1 when none has. */
+  /** Returns the first non-empty slot at or after `from`, or -1. */
   firstUsed(from: number): number {
     if (from >= SLOTS) return NONE;
     let word = from >>> 5;
@@ -97,7 +98,7 @@ class Level {
 
 const BATCH_MAX = 32;
 
-/** Events in their order, taken out of a wheel together. */
+/** A reusable buffer of dequeued events, in time order. */
 export class EventBatch {
   size = 0;
   readonly atUs = new Float64Array(BATCH_MAX);
@@ -106,18 +107,18 @@ export class EventBatch {
   readonly details = new Int32Array(BATCH_MAX);
 }
 
-/** Events by time. An event is three integers, whose meaning is the caller's. */
+/** A time-ordered event queue. Each event is three caller-defined integers. */
 export class TimingWheel {
-  /** The present window, and those after it, by their number. */
+  /** The near level holds the current window; the far level has one slot per later window. */
   readonly #near = new Level();
   readonly #far = new Level();
   #nowUs = 0;
   #pending = 0;
   #free = NONE;
   #used = 0;
-  #events = new Int32Array(EVENTS_FIRST * FIELDS);
+  #events = new Int32Array(INITIAL_CAPACITY * FIELDS);
 
-  /** Microseconds. */
+  /** Current time in microseconds. */
   get nowUs(): number {
     return this.#nowUs;
   }
@@ -127,15 +128,15 @@ export class TimingWheel {
   }
 
   /**
-   * Puts an event in: `kind` is below 32, `subject` a 32-bit integer, `detail` at least 0 and below
-   * 2^26.
+   * Schedules an event. `kind` must be less than 32, `subject` a 32-bit integer, and `detail` in
+   * [0, 2^26).
    *
-   * @throws RangeError for a time that has passed or is above {@linkcode WHEEL_US_MAX}.
+   * @throws InvalidValueError if `atUs` is in the past or exceeds {@linkcode WHEEL_US_MAX}.
    */
   schedule(atUs: number, kind: number, subject: number, detail: number): void {
     if (!(atUs >= this.#nowUs && atUs <= WHEEL_US_MAX)) {
-      throw new RangeError(
-        `cannot schedule because the time must lie between ${this.#nowUs} and ${WHEEL_US_MAX} us: got ${atUs}`,
+      throw new InvalidValueError(
+        `event time must be between ${this.#nowUs} and ${WHEEL_US_MAX} us, got ${atUs}`,
       );
     }
     const event = this.#allocate();
@@ -150,9 +151,9 @@ export class TimingWheel {
   }
 
   /**
-   * Takes the next event and those less than `spanUs` after it, as many as `batch` holds: none when
-   * none waits. Time moves to the last one, so whatever comes of the first must be scheduled at least
-   * `spanUs` after it.
+   * Fills `batch` with the next event, if any, and those due less than `spanUs` after it. The clock
+   * advances to the last event in the batch, so handlers must schedule new events at least `spanUs`
+   * ahead.
    */
   take(batch: EventBatch, spanUs: number): void {
     batch.size = 0;
@@ -160,7 +161,8 @@ export class TimingWheel {
     while (this.#pending > 0 && batch.size < BATCH_MAX) {
       let slot = this.#near.firstUsed(slotOf(this.#nowUs));
       if (slot < 0) {
-        // Events must not be added to a window while a batch of it is being handled.
+        // Do not advance to the next window yet: this batch's handlers may still schedule into the
+        // current one.
         if (batch.size > 0) return;
         this.#openNextWindow();
         slot = this.#near.firstUsed(0);
@@ -173,7 +175,7 @@ export class TimingWheel {
     }
   }
 
-  /** Forgets everything and begins at time 0 again. Its memory stays. */
+  /** Removes all events and resets the time to 0, retaining the allocated memory. */
   clear(): void {
     this.#near.clear();
     this.#far.clear();
@@ -184,8 +186,8 @@ export class TimingWheel {
   }
 
   /**
-   * Moves the events of the next window that has any into the near level. They were put in before
-   * anything can be scheduled into that window directly, so their order stays.
+   * Moves the next non-empty window into the near level. Insertion order is preserved, because
+   * these events precede any scheduled directly into that level.
    */
   #openNextWindow(): void {
     const window = this.#far.firstUsed(windowOf(this.#nowUs) + 1);
@@ -203,18 +205,18 @@ export class TimingWheel {
     const events = this.#events;
     const event = this.#near.shift(slot, events);
     const detail = events[event + DETAIL]!;
-    const place = batch.size;
-    batch.atUs[place] = this.#nowUs;
-    batch.kinds[place] = detail & KIND_MASK;
-    batch.subjects[place] = events[event + SUBJECT]!;
-    batch.details[place] = detail >>> KIND_BITS;
-    batch.size = place + 1;
+    const index = batch.size;
+    batch.atUs[index] = this.#nowUs;
+    batch.kinds[index] = detail & KIND_MASK;
+    batch.subjects[index] = events[event + SUBJECT]!;
+    batch.details[index] = detail >>> KIND_BITS;
+    batch.size = index + 1;
     this.#pending -= 1;
     events[event + NEXT] = this.#free;
     this.#free = event;
   }
 
-  /** Events are known by where they begin in `#events`. */
+  /** Allocates an event and returns its offset in `#events`. */
   #allocate(): number {
     const event = this.#free;
     if (event >= 0) {

@@ -1,11 +1,11 @@
 /**
- * A running hash of everything that happens in a simulated run. Two runs with equal hashes took the
- * same steps; it guards against accidents, not against forgers.
+ * A running, non-cryptographic hash of all steps in a simulated run, used to check that two runs
+ * are identical.
  *
  * @module
  */
 
-/** A hash of 64 bits in two halves. */
+/** A 64-bit hash stored as two 32-bit halves. */
 export class TraceHash {
   #low = 0x2545f491;
   #high = 0x6c8e9cf5;

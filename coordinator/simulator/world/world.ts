@@ -1,6 +1,6 @@
 /**
- * A world: robots with the real engine and the real replica in virtual time. Nothing in it depends on
- * anything but the scenario, so the same scenario gives the same steps, to the byte.
+ * The simulator's event loop, which runs nodes in virtual time. The scenario is its only input, so
+ * runs are exactly reproducible.
  *
  * @module
  */
@@ -11,10 +11,10 @@ import type { RobotEvent } from "../../../robots/engine/robot.ts";
 import type { RobotId } from "../../../robots/engine/ids.ts";
 import { ON_TIME } from "../../../robots/faults/tick_faults.ts";
 import { decodeMessage } from "../../../robots/runtime/envelope.ts";
-import type { Cancel } from "../../../robots/engine/surroundings.ts";
-import { EVENT, SOON_US } from "./events.ts";
+import type { Cancel } from "../../../robots/engine/environment.ts";
+import { EVENT, LOOKAHEAD_US } from "./events.ts";
 import { SimulatedProcesses } from "./processes.ts";
-import { touch } from "./touch.ts";
+import { prefetch } from "./prefetch.ts";
 import type { WorldOptions, Publishing } from "./world_options.ts";
 import { Medium } from "./medium.ts";
 import type { WorldEffects } from "./population.ts";
@@ -24,26 +24,26 @@ import type { SkippedTick } from "./scenario.ts";
 import { EventBatch } from "./timing_wheel.ts";
 import type { RuleFault } from "./world_faults.ts";
 
-/** From this many robots on there are no observers. */
-export const CROWD = 1000;
+/** Cluster size at which tick phases are spread evenly and unobserved runs use shared state. */
+export const LARGE_CLUSTER_ROBOTS = 1000;
 
-/** Sets the draw of a robot's phase apart from those of its ticks. */
+/** Random key for a robot's tick phase, distinct from the keys used for peer selection. */
 const PHASE = -1;
 
 export class World<Summary, Update, View> implements WorldEffects<Summary, Update> {
   readonly draft: Draft<Summary, Update> = emptyDraft();
   readonly medium: Medium<Summary, Update>;
-  readonly generations: SimulatedProcesses;
+  readonly processes: SimulatedProcesses;
   readonly #options: WorldOptions<Summary, Update, View>;
   readonly #robots: number;
   readonly #gossipUs: number;
   readonly #healUs: number;
-  readonly #reception: InboxDelivery;
+  readonly #delivery: InboxDelivery;
   readonly #publishing: Publishing | undefined;
   readonly #timers: NodeTimers;
   readonly #peers: KeyedRandom;
   readonly #incoming: Draft<Summary, Update> = emptyDraft();
-  /** Ticks of each robot, over all its incarnations. */
+  /** Tick count of each robot, across restarts. */
   readonly #ticks: Int32Array;
   readonly #skipped: ReadonlySet<number>;
   readonly #complete: Uint8Array;
@@ -54,13 +54,13 @@ export class World<Summary, Update, View> implements WorldEffects<Summary, Updat
   #nowUs = 0;
   #events = 0;
   #healed: boolean;
-  #over = false;
+  #finished = false;
   #convergedUs: number | undefined;
-  /** Kept, so that no compiler may leave the looking out. */
-  touched = 0;
+  /** Stores the prefetch result so that the compiler cannot eliminate the loads. */
+  prefetchSink = 0;
 
   constructor(options: WorldOptions<Summary, Update, View>) {
-    const { scenario, population, codec, wheel, faults, witness, wire } = options;
+    const { scenario, population, codec, wheel, faults, observer, wire } = options;
     this.#options = options;
     this.#robots = scenario.robots;
     this.#gossipUs = Math.round(scenario.gossipMs * 1000);
@@ -77,42 +77,42 @@ export class World<Summary, Update, View> implements WorldEffects<Summary, Updat
       codec,
       wheel,
       injector: faults.injector,
-      witness,
+      observer,
       wire,
     });
-    this.#reception = new InboxDelivery({
+    this.#delivery = new InboxDelivery({
       scenario,
       population,
       wheel,
       faults,
-      witness,
+      observer,
       inFlight: this.medium.inFlight,
-      acts: (robot) => this.generations.acts(robot),
+      isActive: (robot) => this.processes.isActive(robot),
       receive: (slot) => this.#receive(slot),
     });
-    this.generations = new SimulatedProcesses({
+    this.processes = new SimulatedProcesses({
       population,
       wheel,
-      witness,
+      observer,
       draws: new KeyedRandom(`${scenario.seed}:lives`),
       faults,
-      began: (robot) => this.#began(robot),
-      resumed: (robot, nowUs) => {
+      onStart: (robot) => this.#onStart(robot),
+      onResume: (robot, nowUs) => {
         this.#timers.resume(robot, nowUs);
-        this.#reception.drain(robot, nowUs);
+        this.#delivery.drain(robot, nowUs);
       },
-      ended: (robot) => this.#ended(robot),
+      onExit: (robot) => this.#onExit(robot),
     });
     this.#timers = new NodeTimers({
       population,
       wheel,
-      acts: (robot) => this.generations.acts(robot),
+      isActive: (robot) => this.processes.isActive(robot),
       call: (robot, action) => {
         this.#acting = robot;
         action(faults.clockMs(robot, this.#nowUs));
       },
     });
-    this.#publishing = options.publishing?.(this.generations, () => this.#nowUs);
+    this.#publishing = options.publishing?.(this.processes, () => this.#nowUs);
   }
 
   get events(): number {
@@ -123,7 +123,10 @@ export class World<Summary, Update, View> implements WorldEffects<Summary, Updat
     return this.#nowUs;
   }
 
-  /** Gossip periods from healing to convergence; from the start if convergence is all that counts. */
+  /**
+   * Gossip periods from the end of faults (or from the start, with `untilConverged`) to
+   * convergence.
+   */
   get rounds(): number | undefined {
     if (this.#convergedUs === undefined) return undefined;
     const fromUs = this.#options.untilConverged ? 0 : this.#healUs;
@@ -131,28 +134,28 @@ export class World<Summary, Update, View> implements WorldEffects<Summary, Updat
   }
 
   run(): void {
-    const { wheel, witness, population } = this.#options;
+    const { wheel, observer, population } = this.#options;
     this.#start();
     const batch = new EventBatch();
-    while (!this.#over) {
-      wheel.take(batch, SOON_US);
+    while (!this.#finished) {
+      wheel.take(batch, LOOKAHEAD_US);
       if (batch.size === 0) break;
-      if (batch.size > 1) this.touched = touch(batch, this.medium.inFlight, population);
-      for (let i = 0; i < batch.size && !this.#over; i++) {
+      if (batch.size > 1) this.prefetchSink = prefetch(batch, this.medium.inFlight, population);
+      for (let i = 0; i < batch.size && !this.#finished; i++) {
         this.#nowUs = batch.atUs[i]!;
-        witness.at(this.#nowUs);
+        observer.setTime(this.#nowUs);
         this.#events += 1;
         this.#perform(batch.kinds[i]!, batch.subjects[i]!, batch.details[i]!);
-        if (witness.failed) this.#over = true;
+        if (observer.failed) this.#finished = true;
       }
     }
-    witness.over((robot) => this.generations.generations(robot));
+    observer.finish((robot) => this.processes.isAlive(robot));
   }
 
   send(to: RobotId, message: Message<Summary, Update>, position: number): void {
-    const { witness, population } = this.#options;
-    if (witness.looks && population.ids[position] !== to) {
-      throw new Error(`a robot must mean the one that it names: ${to} is not at ${position}`);
+    const { observer, population } = this.#options;
+    if (observer.isObserving && population.ids[position] !== to) {
+      throw new Error(`cannot send message: recipient ${to} is not at roster position ${position}`);
     }
     this.medium.send(this.#acting, position, message, this.#nowUs);
   }
@@ -160,47 +163,47 @@ export class World<Summary, Update, View> implements WorldEffects<Summary, Updat
   after(delayMs: number, action: (nowMs: number) => void): Cancel {
     const robot = this.#acting;
     const lateUs = this.#options.faults.slowUs(robot, this.#nowUs);
-    const atUs = this.#nowUs + Math.max(Math.round(delayMs * 1000) + lateUs, SOON_US);
+    const atUs = this.#nowUs + Math.max(Math.round(delayMs * 1000) + lateUs, LOOKAHEAD_US);
     return this.#timers.set(robot, atUs, action);
   }
 
   event(event: RobotEvent): void {
-    if (event.kind === "merged") this.#options.witness.learned(this.#acting);
+    if (event.kind === "merged") this.#options.observer.learned(this.#acting);
     if (event.kind !== "converged") return;
     this.#complete[this.#acting] = 1;
     this.#completeCount += 1;
-    this.#options.witness.converged(this.#acting);
-    this.#lookAround();
+    this.#options.observer.converged(this.#acting);
+    this.#checkCompletion();
   }
 
   done(): void {
     const robot = this.#acting;
-    this.#options.witness.done(robot);
+    this.#options.observer.done(robot);
     this.#done[robot] = 1;
     this.#doneCount += 1;
     if (this.#options.untilConverged) return;
     if (this.#publishing === undefined) {
-      this.#lookAround();
+      this.#checkCompletion();
       return;
     }
-    // Not at once, because it is in the middle of a tick.
+    // Defer publishing, because the robot is in the middle of a tick.
     const generation = this.#options.population.generations[robot]!;
-    this.#options.wheel.schedule(this.#nowUs + SOON_US, EVENT.victory, robot, generation);
+    this.#options.wheel.schedule(this.#nowUs + LOOKAHEAD_US, EVENT.publish, robot, generation);
   }
 
   #start(): void {
     const { wheel, scenario, faults } = this.#options;
     for (let robot = 0; robot < this.#robots; robot++) {
-      const lateMs = this.#healed ? 0 : faults.generations.lateStartMs(robot);
+      const lateMs = this.#healed ? 0 : faults.lifecycle.lateStartMs(robot);
       if (lateMs > 0) wheel.schedule(Math.round(lateMs * 1000), EVENT.begin, robot, 0);
-      else this.generations.begin(robot, 0);
+      else this.processes.begin(robot, 0);
     }
-    for (const [number, { atMs }] of faults.strikes.entries()) {
-      wheel.schedule(Math.round(atMs * 1000), EVENT.strike, number, 0);
+    for (const [number, { atMs }] of faults.scheduled.entries()) {
+      wheel.schedule(Math.round(atMs * 1000), EVENT.fault, number, 0);
     }
     if (!this.#healed) wheel.schedule(this.#healUs, EVENT.heal, 0, 0);
-    const patienceUs = Math.max(scenario.convergenceRoundsMax, 1) * this.#gossipUs;
-    wheel.schedule(this.#healUs + patienceUs, EVENT.end, 0, 0);
+    const timeoutUs = Math.max(scenario.convergenceRoundsMax, 1) * this.#gossipUs;
+    wheel.schedule(this.#healUs + timeoutUs, EVENT.end, 0, 0);
   }
 
   #perform(kind: number, subject: number, detail: number): void {
@@ -210,99 +213,99 @@ export class World<Summary, Update, View> implements WorldEffects<Summary, Updat
         this.#tickDue(subject, detail);
         return;
       case EVENT.lateTick:
-        if (this.#isNow(subject, detail)) this.#tick(subject, this.#ticks[subject]!, 0);
+        if (this.#isCurrent(subject, detail)) this.#tick(subject, this.#ticks[subject]!, 0);
         return;
       case EVENT.arrive:
-        this.#reception.arrive(subject, nowUs);
+        this.#delivery.arrive(subject, nowUs);
         return;
       case EVENT.serve:
-        if (this.#isNow(subject, detail)) this.#reception.serve(subject, nowUs);
+        if (this.#isCurrent(subject, detail)) this.#delivery.serve(subject, nowUs);
         return;
       case EVENT.begin:
-        this.generations.beginAfter(subject, detail, nowUs);
+        this.processes.beginAfter(subject, detail, nowUs);
         return;
-      case EVENT.strike:
-        if (!this.#healed) this.#strike(this.#options.faults.strikes[subject]!);
+      case EVENT.fault:
+        if (!this.#healed) this.#inject(this.#options.faults.scheduled[subject]!);
         return;
       case EVENT.resume:
-        this.generations.resume(subject, detail, nowUs);
+        this.processes.resume(subject, detail, nowUs);
         return;
       case EVENT.die:
-        if (!this.#healed) this.generations.die(subject, detail, nowUs);
+        if (!this.#healed) this.processes.die(subject, detail, nowUs);
         return;
       case EVENT.heal:
         this.#heal();
         return;
       case EVENT.end:
-        this.#over = true;
+        this.#finished = true;
         return;
       case EVENT.timer:
         this.#timers.fire(subject);
         return;
       default:
-        this.#victory(kind, subject, detail);
+        this.#publish(kind, subject, detail);
     }
   }
 
-  /** Whether a robot acts and is in the life that an event was meant for. */
-  #isNow(robot: number, generation: number): boolean {
+  /**
+   * Returns whether a robot is active and still in the generation for which an event was scheduled.
+   */
+  #isCurrent(robot: number, generation: number): boolean {
     return (
-      this.#options.population.generations[robot] === generation && this.generations.acts(robot)
+      this.#options.population.generations[robot] === generation && this.processes.isActive(robot)
     );
   }
 
-  /** A robot takes the next step to publish its result; a paused one does so when it resumes. */
-  #victory(kind: number, robot: number, generation: number): void {
+  /** Runs a robot's next publishing step, or postpones the step if the robot is paused. */
+  #publish(kind: number, robot: number, generation: number): void {
     const { wheel, population } = this.#options;
-    if (population.generations[robot] !== generation || !this.generations.generations(robot))
-      return;
-    if (!this.generations.acts(robot)) {
+    if (population.generations[robot] !== generation || !this.processes.isAlive(robot)) return;
+    if (!this.processes.isActive(robot)) {
       wheel.schedule(this.#nowUs + this.#gossipUs, kind, robot, generation);
       return;
     }
     this.#acting = robot;
     this.#publishing?.perform(kind, robot, generation, this.#nowUs);
-    this.#lookAround();
+    this.#checkCompletion();
   }
 
   #tickDue(robot: number, generation: number): void {
-    const { population, wheel, faults, witness } = this.#options;
-    if (population.generations[robot] !== generation || !this.generations.generations(robot))
-      return;
+    const { population, wheel, faults, observer } = this.#options;
+    if (population.generations[robot] !== generation || !this.processes.isAlive(robot)) return;
     wheel.schedule(this.#nowUs + this.#gossipUs, EVENT.tick, robot, generation);
     const tick = this.#ticks[robot]!++;
     // A paused robot misses its ticks.
-    if (!this.generations.acts(robot)) return;
+    if (!this.processes.isActive(robot)) return;
     if (this.#skipped.size > 0 && this.#skipped.has(tickKey({ robot, tick }))) return;
     const slowUs = faults.slowUs(robot, this.#nowUs);
     if (slowUs === 0 && (this.#healed || faults.ticks.idle)) {
       this.#tick(robot, tick, 0);
       return;
     }
-    const fate = this.#healed ? ON_TIME : faults.ticks.fate(robot, tick, this.#nowUs / 1000);
-    const { ticks } = fate;
-    if (ticks === 0) witness.tickLost(robot);
-    const lateUs = slowUs + Math.round(fate.delayMs * 1000);
+    const outcome = this.#healed ? ON_TIME : faults.ticks.decide(robot, tick, this.#nowUs / 1000);
+    const { ticks } = outcome;
+    if (ticks === 0) observer.tickLost(robot);
+    const lateUs = slowUs + Math.round(outcome.delayMs * 1000);
     for (let copy = 0; copy < ticks; copy++) {
-      const soonUs = this.#nowUs + Math.max(lateUs, SOON_US);
+      const soonUs = this.#nowUs + Math.max(lateUs, LOOKAHEAD_US);
       if (lateUs <= 0) this.#tick(robot, tick, copy);
       else wheel.schedule(soonUs, EVENT.lateTick, robot, generation);
-      if (!this.generations.acts(robot)) return;
+      if (!this.processes.isActive(robot)) return;
     }
   }
 
   #tick(robot: number, tick: number, copy: number): void {
-    const { population, faults, witness } = this.#options;
+    const { population, faults, observer } = this.#options;
     this.#acting = robot;
-    witness.ticking(robot);
+    observer.ticking(robot);
     this.#peers.select(population.keys[robot]!, tick, copy);
     const nowMs = faults.clockMs(robot, this.#nowUs);
     population.robot(robot)!.tick(nowMs, this.#peers.next, this);
-    witness.ticked(robot);
+    observer.ticked(robot);
   }
 
   #receive(slot: number): void {
-    const { population, faults, witness } = this.#options;
+    const { population, faults, observer } = this.#options;
     const { inFlight } = this.medium;
     const robot = inFlight.to(slot);
     const sender = inFlight.from(slot);
@@ -315,45 +318,48 @@ export class World<Summary, Update, View> implements WorldEffects<Summary, Updat
       if (!decoded.ok) {
         const id = inFlight.messageId(slot, population.ids[sender]!);
         inFlight.drop(slot);
-        witness.refused(robot, sender, id, decoded.problem);
+        observer.refused(robot, sender, id, decoded.problem);
         return;
       }
       ({ message } = decoded);
     }
     inFlight.drop(slot);
     this.#acting = robot;
-    witness.receiving(robot, sender, message);
+    observer.receiving(robot, sender, message);
     const nowMs = faults.clockMs(robot, this.#nowUs);
     try {
       population.robot(robot)!.receive(message, nowMs, this, sender);
     } catch (error) {
       if (!(error instanceof InvariantViolation)) throw error;
-      this.generations.panic(robot, error.message, this.#nowUs);
+      this.processes.panic(robot, error.message, this.#nowUs);
       return;
     }
-    witness.received(robot, message);
+    observer.received(robot, message);
   }
 
-  #began(robot: number): void {
+  #onStart(robot: number): void {
     const { population, wheel, scenario } = this.#options;
     this.#peers.select(population.keys[robot]!, population.generations[robot], PHASE);
-    // A crowd is spread evenly over the period, as hosts hand out ticks: neighbours in memory tick in turn.
+    // In large clusters, spread ticks evenly over the period as real hosts do. Robots adjacent in
+    // memory then tick consecutively.
     const spread =
-      this.#robots >= CROWD ? (robot + this.#peers.next()) / this.#robots : this.#peers.next();
+      this.#robots >= LARGE_CLUSTER_ROBOTS
+        ? (robot + this.#peers.next()) / this.#robots
+        : this.#peers.next();
     const phaseUs = scenario.synchronous ? 0 : Math.floor(spread * this.#gossipUs);
     const generation = population.generations[robot]!;
     wheel.schedule(
-      this.#nowUs + Math.max(phaseUs, this.#nowUs === 0 ? 0 : SOON_US),
+      this.#nowUs + Math.max(phaseUs, this.#nowUs === 0 ? 0 : LOOKAHEAD_US),
       EVENT.tick,
       robot,
       generation,
     );
-    this.#reception.drain(robot, this.#nowUs);
+    this.#delivery.drain(robot, this.#nowUs);
     this.#acting = robot;
     population.robot(robot)!.start?.(this.#options.faults.clockMs(robot, this.#nowUs), this);
   }
 
-  #ended(robot: number): void {
+  #onExit(robot: number): void {
     this.#completeCount -= this.#complete[robot]!;
     this.#doneCount -= this.#done[robot]!;
     this.#complete[robot] = 0;
@@ -361,9 +367,10 @@ export class World<Summary, Update, View> implements WorldEffects<Summary, Updat
     this.#publishing?.ended(robot);
   }
 
-  #strike(strike: RuleFault): void {
-    if (strike.kind !== "store-amnesia") this.generations.strike(strike, this.#nowUs);
-    else if (this.#publishing?.forget(this.#nowUs) === true) this.#options.faults.note(strike.rule);
+  #inject(fault: RuleFault): void {
+    if (fault.kind !== "store-amnesia") this.processes.inject(fault, this.#nowUs);
+    else if (this.#publishing?.forget(this.#nowUs) === true)
+      this.#options.faults.recordFiring(fault.rule);
   }
 
   #heal(): void {
@@ -371,19 +378,19 @@ export class World<Summary, Update, View> implements WorldEffects<Summary, Updat
     this.#options.faults.heal();
     this.#options.population.heal?.();
     this.medium.heal();
-    this.#options.witness.healed();
-    this.generations.heal(this.#nowUs);
-    this.#lookAround();
+    this.#options.observer.healed();
+    this.processes.heal(this.#nowUs);
+    this.#checkCompletion();
   }
 
-  /** Notes convergence, and ends the run when there is nothing left to wait for. */
-  #lookAround(): void {
+  /** Records the convergence time and ends the run once it is complete. */
+  #checkCompletion(): void {
     const { untilConverged } = this.#options;
     if (this.#completeCount < this.#robots || !(this.#healed || untilConverged)) return;
     this.#convergedUs ??= this.#nowUs;
-    if (untilConverged) this.#over = true;
+    if (untilConverged) this.#finished = true;
     else if (this.#doneCount === this.#robots && this.#publishing?.announced !== false)
-      this.#over = true;
+      this.#finished = true;
   }
 }
 

@@ -1,10 +1,10 @@
 /**
- * Applies the fault plan of a scenario to a world until all faults end.
+ * Applies a scenario's fault plan until the fault phase ends.
  *
  * @module
  */
 import { FaultyClocks } from "../../../robots/faults/faulty_clocks.ts";
-import { LifecycleFaults } from "../../../robots/faults/life_faults.ts";
+import { LifecycleFaults } from "../../../robots/faults/lifecycle_faults.ts";
 import { type ProcessFault, schedulesOf } from "../../../robots/faults/process_schedule.ts";
 import { StoreFaults } from "../../../robots/faults/store_faults.ts";
 import { TickFaults } from "../../../robots/faults/tick_faults.ts";
@@ -20,10 +20,10 @@ export interface RuleFault extends ProcessFault {
 export class WorldFaults {
   readonly injector: FaultInjector;
   readonly ticks: TickFaults;
-  readonly generations: LifecycleFaults;
+  readonly lifecycle: LifecycleFaults;
   readonly store: StoreFaults;
-  /** What hits robots or the store at times of its own. */
-  readonly strikes: readonly RuleFault[];
+  /** Process and store faults that occur at precomputed times. */
+  readonly scheduled: readonly RuleFault[];
   readonly #clocks: FaultyClocks;
   #healed = false;
 
@@ -32,13 +32,13 @@ export class WorldFaults {
     { ids }: { readonly ids: readonly string[] },
   ) {
     this.injector = new FaultInjector(plan, seed, ids);
-    const { note } = this.injector;
-    this.ticks = new TickFaults(plan, seed, ids, note);
-    this.generations = new LifecycleFaults(plan, seed, ids, note);
-    this.store = new StoreFaults(plan, seed, ids, note);
-    this.#clocks = new FaultyClocks(plan, seed, ids, note);
-    this.strikes = schedulesOf(plan, seed, ids).flatMap(({ rule: { kind }, index, schedule }) =>
-      schedule.between(0, faultsMs).map((strike) => ({ ...strike, rule: index, kind })),
+    const { recordFiring } = this.injector;
+    this.ticks = new TickFaults(plan, seed, ids, recordFiring);
+    this.lifecycle = new LifecycleFaults(plan, seed, ids, recordFiring);
+    this.store = new StoreFaults(plan, seed, ids, recordFiring);
+    this.#clocks = new FaultyClocks(plan, seed, ids, recordFiring);
+    this.scheduled = schedulesOf(plan, seed, ids).flatMap(({ rule: { kind }, index, schedule }) =>
+      schedule.between(0, faultsMs).map((fault) => ({ ...fault, rule: index, kind })),
     );
   }
 
@@ -46,8 +46,8 @@ export class WorldFaults {
     return this.#healed;
   }
 
-  note(rule: number): void {
-    this.injector.note(rule);
+  recordFiring(rule: number): void {
+    this.injector.recordFiring(rule);
   }
 
   heal(): void {
@@ -58,14 +58,14 @@ export class WorldFaults {
     return this.#healed ? nowUs / 1000 : this.#clocks.read(robot, nowUs / 1000);
   }
 
-  /** How long a robot takes until it handles what has come now. */
+  /** Returns a robot's current processing delay, in microseconds. */
   slowUs(robot: number, nowUs: number): number {
-    if (this.#healed || this.generations.idle) return 0;
-    return Math.round(this.generations.slowMs(robot, nowUs / 1000) * 1000);
+    if (this.#healed || this.lifecycle.idle) return 0;
+    return Math.round(this.lifecycle.slowMs(robot, nowUs / 1000) * 1000);
   }
 
-  storeAway(robot: number, nowUs: number): boolean {
+  isStoreDown(robot: number, nowUs: number): boolean {
     if (this.#healed || this.store.idle) return false;
-    return this.store.awayMs(robot, nowUs / 1000) > 0;
+    return this.store.outageMs(robot, nowUs / 1000) > 0;
   }
 }

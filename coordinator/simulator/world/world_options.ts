@@ -1,5 +1,5 @@
 /**
- * What a world is made of.
+ * Dependencies and options of the simulator's event loop.
  *
  * @module
  */
@@ -11,15 +11,15 @@ import type { Scenario } from "./scenario.ts";
 import type { TimingWheel } from "./timing_wheel.ts";
 import type { WorldFaults } from "./world_faults.ts";
 
-/** What becomes of nodes that are done, where that is not the end. */
+/** The result-publishing phase, which a robot enters once it is done. */
 export interface Publishing {
   /** Whether the result was published. */
   readonly announced: boolean;
-  /** Performs an event of {@linkcode EVENT} that belongs to a living node. */
+  /** Handles a publishing {@linkcode EVENT} for a running node. */
   perform(kind: number, robot: number, generation: number, nowUs: number): void;
-  /** Called when an incarnation has ended. */
+  /** Called when a robot crashes. */
   ended(robot: number): void;
-  /** The store forgets; returns whether there was anything. */
+  /** Wipes the store. Returns whether it held any data. */
   forget(nowUs: number): boolean;
 }
 
@@ -29,10 +29,10 @@ export interface WorldOptions<Summary, Update, View> {
   readonly codec: ReplicaCodec<Summary, Update>;
   readonly wheel: TimingWheel;
   readonly faults: WorldFaults;
-  readonly witness: SimulationObserver<Summary, Update, View>;
+  readonly observer: SimulationObserver<Summary, Update, View>;
   readonly wire: boolean;
-  /** Ends as soon as everyone knows everything, and not only when a winner has written the file. */
+  /** Stop at convergence instead of waiting for a winner to write the file. */
   readonly untilConverged: boolean;
-  /** Absent: a robot that is done has nothing more to do. */
-  readonly publishing?: (generations: SimulatedProcesses, nowUs: () => number) => Publishing;
+  /** Creates the publishing phase. If omitted, the run ends when all nodes are done. */
+  readonly publishing?: (processes: SimulatedProcesses, nowUs: () => number) => Publishing;
 }

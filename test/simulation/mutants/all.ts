@@ -1,5 +1,5 @@
 /**
- * All planted bugs.
+ * The complete list of mutants.
  *
  * @module
  */

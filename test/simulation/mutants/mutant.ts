@@ -1,46 +1,46 @@
 /**
- * Planted bugs: one change of a source file each, that an engineer could have made. The simulator's
- * checkers must find every one of them.
+ * Mutant definitions. Each mutant is one realistic bug, expressed as a source edit, that the
+ * simulator's checkers must detect.
  *
  * @module
  */
 
 export interface Mutant {
-  /** Short, unique, with dashes. */
+  /** Unique kebab-case name. */
   readonly name: string;
-  /** The file that is changed, from the root of the project. */
+  /** File to edit, relative to the project root. */
   readonly file: string;
-  /** Stands exactly once in the file. */
+  /** Text to replace. Must occur exactly once in the file. */
   readonly find: string;
   readonly replace: string;
-  /** The bug, in one line. */
-  readonly why: string;
-  /** Whether every message is encoded: for bugs that only bytes show. */
+  /** One-line description of the bug. */
+  readonly description: string;
+  /** Encode every message. Needed for serialization bugs. */
   readonly wire?: boolean;
-  /** What the world does besides, so that there is something to get wrong. */
-  readonly stage?: StageName;
+  /** Extra simulator behavior needed to trigger the bug. */
+  readonly setup?: SetupName;
 }
 
-/** One of {@linkcode STAGES}. */
-export type StageName = keyof typeof STAGES;
+export type SetupName = keyof typeof SETUPS;
 
-/** A change of a source file. */
+/** A find-and-replace edit of a source file. */
 export type Edit = Pick<Mutant, "file" | "find" | "replace">;
 
 const WORLD = "coordinator/simulator/world/world.ts";
 
 /**
- * Changes of the simulated world. With sound robots there is no violation in them: the test shows it.
+ * Simulator edits that create rare conditions. A test checks that unmutated robots pass under each
+ * one.
  */
-export const STAGES = {
+export const SETUPS = {
   /**
-   * Some messages carry a word that contradicts what their receiver knows, as a broken memory would
-   * make them: it must end over them and begin again. Also some time after all faults are over.
+   * Injects conflicting words, as memory corruption would, until 300 ms after faults end. The
+   * receiver must panic and restart.
    */
-  contradiction: [
+  conflict: [
     {
       file: WORLD,
-      find: "    witness.receiving(robot, ",
+      find: "    observer.receiving(robot, ",
       replace: `    const [first] = population.share(robot);
     if (first !== undefined && message.seq % 16 === 5 && this.#nowUs < this.#healUs + 300_000) {
       const half = first.value.slice(0, -1);
@@ -50,10 +50,13 @@ export const STAGES = {
       const extra = fresh < 0 ? [] : [{ index: fresh, value: population.words[fresh]! }];
       message = { ...message, update: [...extra, { index: first.index, value }] };
     }
-    witness.receiving(robot, `,
+    observer.receiving(robot, `,
     },
   ],
-  /** Writing the file takes long, so that others can claim meanwhile when the store has forgotten. */
+  /**
+   * Slows the file write, so that another robot can claim during it if the store loses the winner
+   * key.
+   */
   slowDisk: [
     {
       file: "coordinator/simulator/world/secret/result_publishing.ts",
@@ -63,30 +66,31 @@ export const STAGES = {
   ],
 } as const satisfies Record<string, readonly Edit[]>;
 
-/** Mutants of one file. */
+/** Defines several mutants of one file. */
 export function inFile(
   file: string,
   mutants: readonly Omit<Mutant, "file">[],
-  common: Pick<Mutant, "wire" | "stage"> = {},
+  common: Pick<Mutant, "wire" | "setup"> = {},
 ): readonly Mutant[] {
   return mutants.map((mutant) => ({ file, ...common, ...mutant }));
 }
 
-/** Everything that is changed for a mutant. */
-export function editsOf({ file, find, replace, stage }: Mutant): readonly Edit[] {
-  return [...(stage === undefined ? [] : STAGES[stage]), { file, find, replace }];
+/** Returns all edits for a mutant, including those of its setup. */
+export function editsOf({ file, find, replace, setup }: Mutant): readonly Edit[] {
+  return [...(setup === undefined ? [] : SETUPS[setup]), { file, find, replace }];
 }
 
 /**
  * Applies an edit.
  *
- * @throws Error when its place is not there, or not the only one: a refactoring has disarmed it.
+ * @throws Error unless `find` occurs exactly once, which usually means that the source was
+ *   refactored.
  */
-export function applied(source: string, { file, find, replace }: Edit): string {
+export function applyEdit(source: string, { file, find, replace }: Edit): string {
   const parts = source.split(find);
   if (parts.length !== 2) {
     throw new Error(
-      `cannot plant a bug because its place must stand once in ${file}: ${parts.length - 1} times ${JSON.stringify(find)}`,
+      `cannot apply edit to ${file}: expected 1 match, got ${parts.length - 1} for ${JSON.stringify(find)}`,
     );
   }
   return parts.join(replace);

@@ -1,86 +1,86 @@
 /**
- * Bugs around the robots: the deal, the way to victory, restarts; and in what the simulator plays,
- * as the real medium, store and supervisor could have them.
+ * Mutants of share distribution, the winner protocol, the restart policy, and the simulated
+ * network, store and supervisor.
  *
  * @module
  */
 import { inFile, type Mutant } from "./mutant.ts";
 
 export const RUN_MUTANTS: readonly Mutant[] = [
-  ...inFile("robots/secret/deal.ts", [
+  ...inFile("robots/secret/distribute.ts", [
     {
-      name: "deal-forgets-word",
+      name: "distribute-omits-word",
       find: "for (const [turn, index] of order.entries()) {",
       replace: "for (const [turn, index] of order.slice(1).entries()) {",
-      why: "off by one: a word is dealt to nobody",
+      description: "off by one: one word is never assigned",
     },
     {
-      name: "deal-forgets-last-word",
+      name: "distribute-omits-last-word",
       find: "Array.from({ length: wordCount }, (_, index) => index)",
       replace: "Array.from({ length: wordCount - 1 }, (_, index) => index)",
-      why: "off by one: the last word is dealt to nobody",
+      description: "off by one: the last word is never assigned",
     },
     {
-      name: "deal-forgets-first-copy",
-      find: "    give(first, index);\n",
+      name: "distribute-omits-first-copy",
+      find: "    assign(first, index);\n",
       replace: "",
-      why: "only further copies are dealt: without any a word is lost",
+      description: "does not assign the first copy of each word",
     },
     {
-      name: "deal-beyond-last",
+      name: "distribute-beyond-last",
       find: "const first = turn % robots;",
       replace: "const first = turn % (robots + 1);",
-      why: "off by one: a robot that does not exist gets words",
+      description: "off by one: assigns words to a nonexistent robot",
     },
   ]),
   ...inFile("robots/secret/winner_protocol.ts", [
     {
       name: "claim-loser-resumes",
-      find: 'if (held?.claimant !== claim.claimant) return "lost";',
-      replace: 'if (held === undefined) return "lost";',
-      why: "does not look who holds the channel: every loser takes itself for the winner",
+      find: 'if (stored?.claimant !== claim.claimant) return "lost";',
+      replace: 'if (stored === undefined) return "lost";',
+      description: "does not check the claimant, so every robot considers itself the winner",
     },
     {
       name: "claim-is-not-resumed",
-      find: 'return held.generation === claim.generation ? "won" : "resumed";',
-      replace: 'return held.generation === claim.generation ? "won" : "lost";',
-      why: "a winner that died before it wrote does not know itself again: nobody writes",
+      find: 'return stored.generation === claim.generation ? "won" : "resumed";',
+      replace: 'return stored.generation === claim.generation ? "won" : "lost";',
+      description: "a restarted winner does not recognize its claim, so no file is written",
     },
     {
       name: "claim-reply-lost-is-defeat",
-      find: 'return held.generation === claim.generation ? "won" : "resumed";',
-      replace: 'return held.generation === claim.generation ? "lost" : "resumed";',
-      why: "a winner whose reply got lost believes the refusal of its second try: nobody writes",
+      find: 'return stored.generation === claim.generation ? "won" : "resumed";',
+      replace: 'return stored.generation === claim.generation ? "lost" : "resumed";',
+      description: "a winner treats its retried claim as lost, so no file is written",
     },
     {
       name: "claim-resumed-rests",
       find: 'this.#holds = outcome !== "lost";',
       replace: 'this.#holds = outcome === "won";',
-      why: "whoever resumes its claim does not go on with it",
+      description: "a restarted winner does not finish publishing",
     },
     {
       name: "claim-loser-writes",
       find: 'this.#holds = outcome !== "lost";',
       replace: "this.#holds = true;",
-      why: "lost fence: a loser writes the file, too",
+      description: "missing fencing: losers also write the file",
     },
     {
       name: "claim-announces-without-file",
       find: 'this.#step = this.#written ? "announce" : "write";',
       replace: 'this.#step = "announce";',
-      why: "says that the file is there, but has not written it",
+      description: "announces the result without writing the file",
     },
     {
       name: "claim-writes-again",
       find: 'this.#step = this.#written ? "announce" : "write";',
       replace: 'this.#step = "write";',
-      why: "a claim that is repeated writes the file once more",
+      description: "rewrites the file after every repeated claim",
     },
     {
-      name: "claim-writes-for-ever",
+      name: "claim-writes-forever",
       find: 'this.#step = this.#holds ? "announce" : "rest";',
       replace: 'this.#step = this.#holds ? "write" : "rest";',
-      why: "does not notice that the file is written",
+      description: "keeps rewriting the file",
     },
   ]),
   ...inFile(
@@ -88,77 +88,78 @@ export const RUN_MUTANTS: readonly Mutant[] = [
     [
       {
         name: "restart-never",
-        find: "if (this.#youngDeaths > YOUNG_DEATHS_MAX) return undefined;",
-        replace: "if (this.#youngDeaths <= YOUNG_DEATHS_MAX) return undefined;",
-        why: "an inverted test: whoever dies young once is given up",
+        find: "if (this.#earlyCrashes > EARLY_CRASHES_MAX) return undefined;",
+        replace: "if (this.#earlyCrashes <= EARLY_CRASHES_MAX) return undefined;",
+        description: "inverted condition: gives up after the first early crash",
       },
       {
         name: "restart-in-a-minute",
         find: "return Math.round(backoffMs * (0.5 + random() / 2));",
         replace: "return Math.round(backoffMs * 1000 * (0.5 + random() / 2));",
-        why: "units: milliseconds are taken for seconds",
+        description: "unit error: the backoff is 1,000 times too long",
       },
       {
         name: "restart-without-longest-delay",
         find: "Math.min(BACKOFF_MS_MIN * 2 ** exponent, BACKOFF_MS_MAX)",
         replace: "Math.max(BACKOFF_MS_MIN * 2 ** exponent, BACKOFF_MS_MAX * 4)",
-        why: "min and max are swapped: a robot is away for ages",
+        description: "uses max instead of min, so the backoff exceeds its cap",
       },
     ],
-    { stage: "contradiction" },
+    { setup: "conflict" },
   ),
   ...inFile("coordinator/simulator/world/secret/population.ts", [
     {
       name: "generation-always-one",
-      find: "const generation = (this.boots[index]! += 1);",
-      replace: "const generation = (this.boots[index] = 1);",
-      why: "lives are not counted: message ids repeat",
+      find: "const generation = (this.generations[index]! += 1);",
+      replace: "const generation = (this.generations[index] = 1);",
+      description: "does not increment the generation, so message IDs repeat",
     },
     {
       name: "share-not-kept",
       find: "if (share === undefined) return;",
       replace: "if (share === undefined || generation > 1) return;",
-      why: "a robot's share is lost when it dies",
+      description: "does not reload the share after a restart",
     },
     {
-      name: "share-of-neighbour",
+      name: "share-of-neighbor",
       find: "    const share = this.#shares[index];\n    if",
       replace:
         "    const share = this.#shares[(index + (generation > 1 ? 1 : 0)) % this.size];\n    if",
-      why: "off by one: a new life begins with another robot's share",
+      description: "off by one: a restarted robot loads another robot's share",
     },
     {
       name: "share-forgotten-too-easily",
       find: "others.some((share) => share?.includes(word))",
       replace: "others.length > 0",
-      why: "the only copy of a word may be deleted",
+      description: "the only copy of a word may be deleted",
     },
   ]),
   ...inFile("coordinator/simulator/world/secret/result_publishing.ts", [
     {
       name: "store-overwrites-claim",
-      find: "      if (this.#held === undefined) {\n        this.#held = attempt.claim;",
-      replace: "      if (this.#held !== attempt.claim) {\n        this.#held = attempt.claim;",
-      why: "SET without NX: everybody wins",
+      find: "      if (this.#storedClaim === undefined) {\n        this.#storedClaim = attempt.claim;",
+      replace:
+        "      if (this.#storedClaim !== attempt.claim) {\n        this.#storedClaim = attempt.claim;",
+      description: "SET without NX: every claim succeeds",
     },
     {
       name: "store-does-not-keep-claim",
-      find: "        this.#held = attempt.claim;\n",
+      find: "        this.#storedClaim = attempt.claim;\n",
       replace: "",
-      why: "the claim is answered, but not kept: everybody wins",
+      description: "acknowledges a claim without storing it, so every claim succeeds",
     },
     {
-      name: "victory-lost-fence",
-      find: "if (attempt.steps.holds) witness.wrote(robot, attempt.bytes);",
-      replace: "witness.wrote(robot, attempt.bytes);",
-      why: "lost fence: writes though another has claimed meanwhile",
-      stage: "slowDisk",
+      name: "publish-without-fencing",
+      find: "if (attempt.steps.holds) observer.wrote(robot, attempt.bytes);",
+      replace: "observer.wrote(robot, attempt.bytes);",
+      description: "missing fencing: writes the file after another robot has taken the key",
+      setup: "slowDisk",
     },
     {
-      name: "victory-of-a-past-life",
+      name: "publish-keeps-stale-state",
       find: "    this.#attempts.delete(robot);\n",
       replace: "",
-      why: "what a dead life did stands in the way of the next one",
+      description: "stale publishing state blocks the next generation",
     },
   ]),
   ...inFile("coordinator/simulator/world/inbox_delivery.ts", [
@@ -166,33 +167,34 @@ export const RUN_MUTANTS: readonly Mutant[] = [
       name: "inbox-one-more",
       find: "if (backlog >= this.#inboxMax) {",
       replace: "if (backlog > this.#inboxMax) {",
-      why: "off by one: an inbox holds more than it may",
+      description: "off by one: an inbox exceeds its capacity",
     },
     {
       name: "inbox-without-limit",
       find: "if (backlog >= this.#inboxMax) {",
       replace: "if (backlog < 0) {",
-      why: "an inbox that grows as long as its robot is away",
+      description: "an inbox grows without bound while its robot is down",
     },
     {
       name: "inbox-not-drained",
       find: "    if (this.#inboxes.backlog(robot) === 0) return;\n",
       replace: "    if (this.#inboxes.backlog(robot) >= 0) return;\n",
-      why: "whoever has found its inbox filled never empties it",
+      description: "never drains an inbox backlog",
     },
   ]),
   ...inFile("coordinator/simulator/world/processes.ts", [
     {
       name: "crash-not-restarted",
-      find: "      if (!this.lives(robot)) this.begin(robot, nowUs);\n",
-      replace: "      if (!this.lives(robot)) this.#options.population.boots[robot]! += 1;\n",
-      why: "whoever is down when the faults end is forgotten",
+      find: "      if (!this.isAlive(robot)) this.begin(robot, nowUs);\n",
+      replace:
+        "      if (!this.isAlive(robot)) this.#options.population.generations[robot]! += 1;\n",
+      description: "does not restart robots that are down when faults end",
     },
     {
-      name: "pause-forgets-inbox",
-      find: "    resumed(robot, nowUs);\n",
+      name: "pause-omits-inbox",
+      find: "    onResume(robot, nowUs);\n",
       replace: "",
-      why: "whoever goes on does not look at what has come meanwhile",
+      description: "does not drain the inbox after a pause",
     },
   ]),
 ];

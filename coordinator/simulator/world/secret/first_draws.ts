@@ -1,7 +1,7 @@
 /**
- * The first number of each key of `KeyedRandom`, in one call without state between. The compiler
- * keeps everything in registers, which takes a third of the time for millions of keys. A test
- * compares the two.
+ * Stateless computation of the first value that `KeyedRandom` yields for a key. All state stays in
+ * registers, which is three times faster over millions of keys. A test checks that the two
+ * implementations agree.
  *
  * @module
  */
@@ -18,12 +18,14 @@ export class FirstDraws {
     this.#high = hash32(seed, ~GOLDEN);
   }
 
-  /** What `KeyedRandom` gives first for the key of these 32-bit integers, uniform in [0, 1). */
+  /** Returns the first `KeyedRandom` value for a key of four 32-bit integers, uniform in [0, 1). */
   at(a: number, b: number, c: number, d: number): number {
     return (this.bits(a, b, c, d) >>> 0) / 2 ** 32;
   }
 
-  /** The same as 32 random bits. A signed integer: it needs no memory wherever it is kept. */
+  /**
+   * Like {@linkcode at}, but returns 32 random bits. The result is signed to avoid heap allocation.
+   */
   bits(a: number, b: number, c: number, d: number): number {
     let state = mix32(this.#low ^ a);
     state = mix32((state + Math.imul(b, GOLDEN)) ^ this.#high);

@@ -1,6 +1,5 @@
 /**
- * The robots of a world: their lives, their shares, and the replicas in which they know what they
- * know. The engine and the replica are the real ones.
+ * The robots of the secret simulation and their shares. Uses the production engine and replica.
  *
  * @module
  */
@@ -8,7 +7,7 @@ import type { RobotView } from "../../invariants/checker.ts";
 import { type RobotId, robotId } from "../../../../robots/engine/ids.ts";
 import { hash32, seededRandom } from "../../../../robots/engine/random.ts";
 import { Roster } from "../../../../robots/engine/roster.ts";
-import { deal } from "../../../../robots/secret/deal.ts";
+import { distributeShares } from "../../../../robots/secret/distribute.ts";
 import type {
   SecretReplica,
   SecretSummary,
@@ -18,10 +17,10 @@ import type {
 import type { Message } from "../../../../robots/engine/message.ts";
 import type { Population } from "../population.ts";
 import type { SecretContent } from "../step.ts";
-import { type Bodies, SharedState, PerRobotState, type SecretRobot } from "./robot_states.ts";
+import { type RobotStates, SharedState, PerRobotState, type SecretRobot } from "./robot_states.ts";
 import type { Scenario } from "../scenario.ts";
 
-/** The words that robots are dealt: each different, so that one in the wrong place is seen. */
+/** Generates the words of the secret. All are distinct, so that a misplaced word is detected. */
 export function secretWords(count: number): Uint8Array[] {
   const encoder = new TextEncoder();
   return Array.from({ length: count }, (_, index) => encoder.encode(`word${index} `));
@@ -29,88 +28,85 @@ export function secretWords(count: number): Uint8Array[] {
 
 export class SecretPopulation implements Population<SecretSummary, SecretUpdate, RobotView> {
   readonly ids: readonly RobotId[];
-  /** A hash of each name, for draws: a robot has the same luck in a smaller world. */
   readonly keys: Int32Array;
   readonly roster: Roster;
   readonly words: readonly Uint8Array[];
-  /** Incarnations so far. */
   readonly generations: Int32Array;
-  readonly #bodies: Bodies;
-  /** The initial share of each robot. A robot that has lost it begins with nothing. */
+  readonly #states: RobotStates;
+  /** Each robot's share; `undefined` if empty or lost. */
   readonly #shares: (SecretUpdate | undefined)[];
-  readonly #bornUs: Float64Array;
+  readonly #startedUs: Float64Array;
 
   /**
-   * @param oneBody Whether all robots share one object: then only the robot that acts may be used.
+   * @param sharedState Reuse one object for all robots. Only one robot can then be accessed at a
+   *   time.
    */
-  constructor(scenario: Scenario, oneBody = false) {
+  constructor(scenario: Scenario, sharedState = false) {
     const { robots, words, copies, seed } = scenario;
     this.ids = Array.from({ length: robots }, (_, i) => robotId(`r${i + 1}`));
     this.keys = Int32Array.from(this.ids, (id) => hash32(id));
     this.roster = new Roster(this.ids);
     this.words = secretWords(words);
     this.generations = new Int32Array(robots);
-    this.#bornUs = new Float64Array(robots);
+    this.#startedUs = new Float64Array(robots);
     const entries: Word[] = this.words.map((value, index) => ({ index, value }));
-    this.#shares = deal(words, robots, copies, seededRandom(`${seed}:deal`)).map((hand) =>
-      hand.length === 0 ? undefined : hand.map((index) => entries[index]!),
+    this.#shares = distributeShares(words, robots, copies, seededRandom(`${seed}:deal`)).map(
+      (indexes) => (indexes.length === 0 ? undefined : indexes.map((index) => entries[index]!)),
     );
-    const making = { scenario, roster: this.roster, common: [] };
-    this.#bodies = oneBody ? new SharedState(making) : new PerRobotState(making);
+    const config = { scenario, roster: this.roster, common: [] };
+    this.#states = sharedState ? new SharedState(config) : new PerRobotState(config);
   }
 
   get size(): number {
     return this.ids.length;
   }
 
-  /** The robot, while it runs. */
   robot(index: number): SecretRobot | undefined {
-    return this.#bodies.robot(index);
+    return this.#states.robot(index);
   }
 
   replica(index: number): SecretReplica {
-    return this.#bodies.replica(index);
+    return this.#states.replica(index);
   }
 
-  /** Looks at the memory of a robot, at its first part and then at its second, and changes nothing. */
-  glance(index: number): number {
-    return this.#bodies.glance(index);
+  prefetchEngine(index: number): number {
+    return this.#states.prefetchEngine(index);
   }
 
-  look(index: number): number {
-    return this.#bodies.look(index);
+  prefetchReplica(index: number): number {
+    return this.#states.prefetchReplica(index);
   }
 
   share(index: number): SecretUpdate {
     return this.#shares[index] ?? [];
   }
 
-  livedMs(index: number, nowUs: number): number {
-    return (nowUs - this.#bornUs[index]!) / 1000;
+  uptimeMs(index: number, nowUs: number): number {
+    return (nowUs - this.#startedUs[index]!) / 1000;
   }
 
-  /** Begins the next incarnation of a robot, with its share. */
+  /** Starts the next generation of a robot and loads its share. */
   begin(index: number, nowUs: number, clockMs: number): void {
     const generation = (this.generations[index]! += 1);
-    this.#bornUs[index] = nowUs;
-    this.#bodies.begin(index, generation, clockMs);
+    this.#startedUs[index] = nowUs;
+    this.#states.begin(index, generation, clockMs);
     const share = this.#shares[index];
     if (share === undefined) return;
     this.replica(index).merge(share, { from: this.ids[index]!, generation, seq: 0 });
   }
 
-  /** Ends an incarnation: what it had learned is lost. */
+  /** Stops a robot and discards its in-memory state. */
   end(index: number): void {
-    this.#bodies.end(index);
+    this.#states.end(index);
   }
 
-  /** Whether every word of a robot's share is in another share, too: then it may lose its own. */
+  /** Returns whether every word in a robot's share also exists in another share. */
   mayForget(index: number): boolean {
     const others = this.#shares.filter((_, other) => other !== index);
     return this.share(index).every((word) => others.some((share) => share?.includes(word)));
   }
 
-  /** Deletes a robot's share for good. */
+  /** Permanently deletes a robot's share. */
   forget(index: number): void {
     this.#shares[index] = undefined;
   }
@@ -130,7 +126,7 @@ export class SecretPopulation implements Population<SecretSummary, SecretUpdate,
     };
   }
 
-  /** A robot as checkers see it. */
+  /** Returns a live view of a robot for checkers. */
   view(index: number, clockMs: () => number): RobotView {
     return new View(this, index, clockMs);
   }

@@ -1,7 +1,7 @@
 /**
- * Stores the robots of a world: each as an object, or, when there are very many, as a few numbers
- * in large arrays, from which one object is loaded for the robot that acts. The engine and the
- * replica are the same.
+ * Two storage layouts for simulated robots: one object per robot or, for very large clusters, typed
+ * arrays from which the active robot is loaded into a shared object. Both use the same engine and
+ * replica.
  *
  * @module
  */
@@ -18,32 +18,40 @@ import type { Scenario } from "../scenario.ts";
 
 export type SecretRobot = Robot<SecretSummary, SecretUpdate>;
 
-export interface Bodies {
-  /** The robot, while it runs. With shared state it is valid until another one is requested. */
+export interface RobotStates {
+  /**
+   * Returns the robot, or `undefined` while it is down. With shared state, the result is valid only
+   * until another robot is requested.
+   */
   robot(index: number): SecretRobot | undefined;
-  /** What a living robot knows; of suspended robots as above. */
+  /**
+   * Returns a running robot's replica. With shared state, the result is valid only until another
+   * robot is requested.
+   */
   replica(index: number): SecretReplica;
-  /** Begins an incarnation that knows nothing. */
+  /** Starts a generation with empty state. */
   begin(index: number, generation: number, clockMs: number): void;
   end(index: number): void;
-  /** Looks at the memory of a robot, at its first part and then at its second, and changes nothing. */
-  glance(index: number): number;
-  look(index: number): number;
+  /**
+   * The prefetch methods read a robot's engine or replica state only to load it into the CPU cache.
+   */
+  prefetchEngine(index: number): number;
+  prefetchReplica(index: number): number;
 }
 
-export interface Making {
+export interface RobotConfig {
   readonly scenario: Scenario;
   readonly roster: Roster;
-  /** Words as most robots know them: a million replicas hold little more than a bit for each. */
+  /** Word storage shared by all replicas, so that each needs only about one bit per word. */
   readonly common: (Word | undefined)[];
 }
 
-function makeReplica({ scenario, common }: Making, id: RobotId): SecretReplica {
+function makeReplica({ scenario, common }: RobotConfig, id: RobotId): SecretReplica {
   return new SecretReplica(id, scenario.words, common);
 }
 
 function makeRobot(
-  { scenario, roster }: Making,
+  { scenario, roster }: RobotConfig,
   replica: SecretReplica,
   id: RobotId,
   generation: number,
@@ -55,16 +63,16 @@ function makeRobot(
   return robot;
 }
 
-/** An object for each robot. */
-export class PerRobotState implements Bodies {
-  readonly #making: Making;
+/** Stores each robot as its own object. */
+export class PerRobotState implements RobotStates {
+  readonly #config: RobotConfig;
   readonly #robots: (SecretRobot | undefined)[] = [];
   readonly #replicas: (SecretReplica | undefined)[] = [];
 
-  constructor(making: Making) {
-    this.#making = making;
-    this.#robots.length = making.scenario.robots;
-    this.#replicas.length = making.scenario.robots;
+  constructor(config: RobotConfig) {
+    this.#config = config;
+    this.#robots.length = config.scenario.robots;
+    this.#replicas.length = config.scenario.robots;
   }
 
   robot(index: number): SecretRobot | undefined {
@@ -76,10 +84,10 @@ export class PerRobotState implements Bodies {
   }
 
   begin(index: number, generation: number, clockMs: number): void {
-    const id = this.#making.roster.at(index);
-    const replica = makeReplica(this.#making, id);
+    const id = this.#config.roster.at(index);
+    const replica = makeReplica(this.#config, id);
     this.#replicas[index] = replica;
-    this.#robots[index] = makeRobot(this.#making, replica, id, generation, clockMs);
+    this.#robots[index] = makeRobot(this.#config, replica, id, generation, clockMs);
   }
 
   end(index: number): void {
@@ -87,84 +95,84 @@ export class PerRobotState implements Bodies {
     this.#replicas[index] = undefined;
   }
 
-  glance(index: number): number {
+  prefetchEngine(index: number): number {
     return this.#robots[index]?.lamport ?? 0;
   }
 
-  look(index: number): number {
+  prefetchReplica(index: number): number {
     return this.#replicas[index]?.known.count ?? 0;
   }
 }
 
-/** One object for all robots. Robots and replicas must not be kept. */
-export class SharedState implements Bodies {
+/** Reuses one object for all robots. Callers must not retain robots or replicas. */
+export class SharedState implements RobotStates {
   readonly #robot: SecretRobot;
   readonly #replica: SecretReplica;
-  readonly #making: Making;
+  readonly #config: RobotConfig;
   readonly #roster: Roster;
-  readonly #generations: Uint8Array;
-  readonly #memories: Float64Array;
+  readonly #alive: Uint8Array;
+  readonly #engineStates: Float64Array;
   readonly #known: Int32Array;
-  /** Integers for the known words of each robot. */
+  /** Number of 32-bit integers in each robot's bitset. */
   readonly #width: number;
-  /** The robot that is loaded; -1: none. */
-  #awake = -1;
+  /** Index of the currently loaded robot, or -1. */
+  #loaded = -1;
 
-  constructor(making: Making) {
-    const { scenario, roster } = making;
-    this.#making = making;
+  constructor(config: RobotConfig) {
+    const { scenario, roster } = config;
+    this.#config = config;
     this.#roster = roster;
-    this.#replica = makeReplica(making, roster.at(0));
-    this.#robot = makeRobot(making, this.#replica, roster.at(0), 0, 0);
+    this.#replica = makeReplica(config, roster.at(0));
+    this.#robot = makeRobot(config, this.#replica, roster.at(0), 0, 0);
     this.#width = Math.ceil(scenario.words / 32);
-    this.#generations = new Uint8Array(scenario.robots);
-    this.#memories = new Float64Array(scenario.robots * SUSPENDED_NUMBERS);
+    this.#alive = new Uint8Array(scenario.robots);
+    this.#engineStates = new Float64Array(scenario.robots * SUSPENDED_NUMBERS);
     this.#known = new Int32Array(scenario.robots * this.#width);
   }
 
   robot(index: number): SecretRobot | undefined {
-    if (this.#generations[index] === 0) return undefined;
-    if (this.#awake !== index) this.#wake(index);
+    if (this.#alive[index] === 0) return undefined;
+    if (this.#loaded !== index) this.#load(index);
     return this.#robot;
   }
 
   replica(index: number): SecretReplica {
-    if (this.#awake !== index) this.#wake(index);
+    if (this.#loaded !== index) this.#load(index);
     return this.#replica;
   }
 
   begin(index: number, generation: number, clockMs: number): void {
-    this.#sleep();
-    const fresh = makeRobot(this.#making, this.#replica, this.#robot.id, generation, clockMs);
-    fresh.suspend(this.#memories, index * SUSPENDED_NUMBERS);
+    this.#unload();
+    const fresh = makeRobot(this.#config, this.#replica, this.#robot.id, generation, clockMs);
+    fresh.suspend(this.#engineStates, index * SUSPENDED_NUMBERS);
     this.#known.fill(0, index * this.#width, (index + 1) * this.#width);
-    this.#generations[index] = 1;
+    this.#alive[index] = 1;
   }
 
   end(index: number): void {
-    if (this.#awake === index) this.#awake = -1;
-    this.#generations[index] = 0;
+    if (this.#loaded === index) this.#loaded = -1;
+    this.#alive[index] = 0;
   }
 
-  glance(index: number): number {
-    return this.#memories[index * SUSPENDED_NUMBERS]!;
+  prefetchEngine(index: number): number {
+    return this.#engineStates[index * SUSPENDED_NUMBERS]!;
   }
 
-  look(index: number): number {
+  prefetchReplica(index: number): number {
     return this.#known[index * this.#width]!;
   }
 
-  #wake(index: number): void {
-    this.#sleep();
-    this.#robot.resume(index, this.#memories, index * SUSPENDED_NUMBERS);
+  #load(index: number): void {
+    this.#unload();
+    this.#robot.resume(index, this.#engineStates, index * SUSPENDED_NUMBERS);
     this.#replica.resume(this.#roster.at(index), this.#known, index * this.#width);
-    this.#awake = index;
+    this.#loaded = index;
   }
 
-  #sleep(): void {
-    if (this.#awake < 0) return;
-    this.#robot.suspend(this.#memories, this.#awake * SUSPENDED_NUMBERS);
-    this.#replica.suspend(this.#known, this.#awake * this.#width);
-    this.#awake = -1;
+  #unload(): void {
+    if (this.#loaded < 0) return;
+    this.#robot.suspend(this.#engineStates, this.#loaded * SUSPENDED_NUMBERS);
+    this.#replica.suspend(this.#known, this.#loaded * this.#width);
+    this.#loaded = -1;
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Robots of the secret that find out what another one lacks with a strategy of reconcile/, instead of telling
- * it which words they know.
+ * Simulated robots that synchronize with a strategy from robots/reconcile instead of exchanging
+ * bitsets.
  *
  * @module
  */
@@ -20,7 +20,7 @@ import type { Scenario } from "../scenario.ts";
 import type { MessageContent } from "../step.ts";
 import { SecretPopulation } from "./population.ts";
 
-/** Words as elements of a set. What is in the set is known to the replica, which everybody else looks at. */
+/** Stores words in a G-Set and mirrors them to the `SecretReplica` that checkers inspect. */
 class SyncedReplica extends StateReplica<GSet> {
   readonly #known: SecretReplica;
   readonly #words: ReadonlyMap<string, Word>;
@@ -49,7 +49,7 @@ class SyncedReplica extends StateReplica<GSet> {
 type SyncedRobot = Robot<undefined, Uint8Array>;
 
 export class SyncedPopulation implements Population<undefined, Uint8Array, RobotView> {
-  /** Who they are, what they were dealt and what they know. */
+  /** The underlying population, which holds IDs, shares and known words. */
   readonly secret: SecretPopulation;
   readonly #scenario: Scenario;
   readonly #strategy: StrategyName;
@@ -86,16 +86,16 @@ export class SyncedPopulation implements Population<undefined, Uint8Array, Robot
     return this.#robots[index];
   }
 
-  glance(index: number): number {
-    return this.secret.glance(index);
+  prefetchEngine(index: number): number {
+    return this.secret.prefetchEngine(index);
   }
 
-  look(index: number): number {
-    return this.secret.look(index);
+  prefetchReplica(index: number): number {
+    return this.secret.prefetchReplica(index);
   }
 
-  livedMs(index: number, nowUs: number): number {
-    return this.secret.livedMs(index, nowUs);
+  uptimeMs(index: number, nowUs: number): number {
+    return this.secret.uptimeMs(index, nowUs);
   }
 
   begin(index: number, nowUs: number, nowMs: number): void {
@@ -135,7 +135,7 @@ export class SyncedPopulation implements Population<undefined, Uint8Array, Robot
   }
 
   contentOf(message: Message<undefined, Uint8Array>): MessageContent {
-    const type = this.carriesWords(message) ? "words" : "question";
+    const type = this.carriesWords(message) ? "words" : "request";
     return { content: { type, bytes: message.update?.length ?? 0 } };
   }
 }

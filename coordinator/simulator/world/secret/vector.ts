@@ -1,8 +1,7 @@
 /**
- * The vectorized model: the engine's exchanges in synchronous rounds, on typed arrays, for millions
- * of robots. It has no restarts, no inboxes, no clocks, and no faults except loss. Its result is
- * exact: the same rounds, robot by robot and word by word, as of robots that all tick at once with
- * one peer a tick and equal latencies.
+ * The vectorized model: synchronous gossip rounds on typed arrays, for millions of robots. It has
+ * no restarts, inboxes or clocks, and its only fault is message loss. Results exactly match the
+ * engine's with synchronous ticks, fanout 1 and constant latency.
  *
  * @module
  */
@@ -13,56 +12,58 @@ import { cellBytes } from "./vector_cells.ts";
 import { LOSS_FIELDS, type LossOf } from "./vector_loss.ts";
 import { VectorWorld } from "./vector_world.ts";
 
-/** One update can carry this many words, because the engine limits updates. */
+/** Maximum number of words. All must fit in one update, whose size the engine limits. */
 export const VECTOR_WORDS_MAX = 2048;
 
-/** Robots in all: memory ends long before; this keeps every index a 32-bit integer. */
-export const VECTOR_ROBOTS_MAX = 2 ** 28;
+/** Maximum number of robots; keeps indexes within 32 bits. Memory runs out well before this. */
+const VECTOR_ROBOTS_MAX = 2 ** 28;
 
-/** Rounds without convergence after which a model gives up: the slowest needs some hundred. */
+/** Default round limit. The slowest runs converge within a few hundred rounds. */
 const ROUNDS_MAX = 10_000;
 
-/** Share of the free memory that a model may use. */
-const MEMORY_SHARE = 0.9;
+/** Fraction of free memory that the model may use. */
+const MEMORY_FRACTION = 0.9;
 
-/** Bytes of a robot besides what it knows: its key and levels; and three more numbers with loss. */
+/** Per-robot overhead for the key and levels. Message loss adds `LOSS_BYTES`. */
 const ROBOT_BYTES = 6;
 const LOSS_BYTES = 12;
 
 export interface VectorOptions {
-  /** From 1. Named r1, r2 and so on. */
+  /** Number of robots, at least 1. */
   readonly robots: number;
-  /** From 1 to {@linkcode VECTOR_WORDS_MAX}. */
+  /** Number of words, from 1 to {@linkcode VECTOR_WORDS_MAX}. */
   readonly words: number;
-  /** Robots that each word is dealt to. @default 1 */
+  /** Number of robots that start with each word. @default 1 */
   readonly copies?: number;
-  /** @default "push-pull" */
+  /** Gossip exchange mode. @default "push-pull" */
   readonly exchange?: Exchange;
-  /** The chance of each message to be lost, 0 to below 1. @default 0 */
+  /** Probability of dropping a message, in [0, 1). @default 0 */
   readonly loss?: number;
-  /** @default "messages" */
+  /** Which messages can be dropped. @default "messages" */
   readonly lossOf?: LossOf;
-  /** Decides deal, peers and loss. */
+  /** Seed for shares, peer selection and message loss. */
   readonly seed: string;
-  /** Rounds after which it gives up. @default 10000 */
+  /** Maximum number of rounds to simulate. @default 10000 */
   readonly roundsMax?: number;
 }
 
 export interface VectorOutcome {
-  /** Rounds until every robot knew every word; `undefined` when it gave up before. */
+  /** Rounds to convergence; `undefined` if the round limit was reached first. */
   readonly rounds: number | undefined;
-  /** Messages sent, lost ones included, and those of them that carried words. */
+  /**
+   * Number of messages sent, including dropped ones. `payloads` counts those that carried words.
+   */
   readonly messages: number;
   readonly payloads: number;
-  /** Robots that know every word: at the start, and after each round. */
+  /** Number of robots that know every word, initially and after each round. */
   readonly complete: readonly number[];
-  /** Words known, summed over all robots: at the start, and after each round. */
+  /** Total words known by all robots, initially and after each round. */
   readonly known: readonly number[];
-  /** Of all that was learned, in order: 16 hexadecimal digits. */
+  /** Hash of all state changes in order, as 16 hex digits. */
   readonly traceHash: string;
 }
 
-/** Size of the arrays. */
+/** Returns the memory that the model needs, in bytes. */
 export function vectorBytes({ robots, words, loss = 0 }: VectorOptions): number {
   const lossy = loss > 0;
   const known = cellBytes(words, lossy ? LOSS_FIELDS : 0);
@@ -72,14 +73,14 @@ export function vectorBytes({ robots, words, loss = 0 }: VectorOptions): number 
 /**
  * Runs rounds until every robot knows every word.
  *
- * @param memoryBytes What there is. @default the machine's free memory
- * @throws UserError (exit 2) before any work, for what cannot be run.
+ * @param memoryBytes Available memory; defaults to the machine's free memory.
+ * @throws UserError (exit code 2) if the options are invalid or need too much memory.
  */
 export function simulateVector(
   options: VectorOptions,
   memoryBytes: number = freemem(),
 ): VectorOutcome {
-  refuse(options, memoryBytes);
+  validateOptions(options, memoryBytes);
   const { roundsMax = ROUNDS_MAX } = options;
   const world = new VectorWorld({
     ...options,
@@ -105,31 +106,34 @@ export function simulateVector(
   };
 }
 
-function refuse(options: VectorOptions, memoryBytes: number): void {
+function validateOptions(options: VectorOptions, memoryBytes: number): void {
   const { robots, words, copies = 1, loss = 0 } = options;
-  need("robots", robots, 1, VECTOR_ROBOTS_MAX);
-  need("words", words, 1, VECTOR_WORDS_MAX);
-  need("copies", copies, 1, robots);
+  requireInteger("robots", robots, 1, VECTOR_ROBOTS_MAX);
+  requireInteger("words", words, 1, VECTOR_WORDS_MAX);
+  requireInteger("copies", copies, 1, robots);
   if (!(loss >= 0 && loss < 1)) {
-    throw new UserError(`the vectorised model needs a loss from 0 to below 1: got ${loss}`, 2);
+    throw new UserError(
+      `loss must be at least 0 and less than 1 in the vector model, got ${loss}`,
+      2,
+    );
   }
   const bytes = vectorBytes(options);
-  if (bytes > memoryBytes * MEMORY_SHARE) {
+  if (bytes > memoryBytes * MEMORY_FRACTION) {
     throw new UserError(
-      `${robots} robots with ${words} words need ${inGb(bytes)} GB, and ${inGb(memoryBytes)} GB are free: ask for fewer`,
+      `${robots} robots with ${words} words need ${formatGb(bytes)} GB, but only ${formatGb(memoryBytes)} GB is free: use fewer robots or words`,
       2,
     );
   }
 }
 
-function need(what: string, value: number, least: number, most: number): void {
-  if (Number.isInteger(value) && value >= least && value <= most) return;
+function requireInteger(name: string, value: number, min: number, max: number): void {
+  if (Number.isInteger(value) && value >= min && value <= max) return;
   throw new UserError(
-    `the vectorised model needs a whole number of ${what} from ${least} to ${most}: got ${value}`,
+    `${name} must be an integer from ${min} to ${max} in the vector model, got ${value}`,
     2,
   );
 }
 
-function inGb(bytes: number): string {
+function formatGb(bytes: number): string {
   return (bytes / 2 ** 30).toFixed(1);
 }

@@ -1,29 +1,29 @@
 /**
- * Exchanges of the vectorised model that take each step together: short loops over arrays, in which
- * memory that several of them need comes at the same time.
+ * A batch of exchanges in the vectorized model. Running each phase as a tight loop over a batch
+ * lets cache misses overlap.
  *
  * @module
  */
 
-/** Exchanges of one batch: what they touch fits into the processor's fastest cache. */
+/** Exchanges per batch, chosen so that the working set fits in the L1 cache. */
 export const BATCH = 256;
 
 /** `GETS`: the caller learns from the peer; `GIVES`: the peer learns from the caller. */
 export const GETS = 1;
 export const GIVES = 2;
 
-/** Up to {@linkcode BATCH} exchanges, in the order of their callers. */
+/** Up to {@linkcode BATCH} exchanges, ordered by caller. */
 export class VectorBatch {
   readonly callers = new Int32Array(BATCH);
-  readonly called = new Int32Array(BATCH);
-  /** {@linkcode GETS}, {@linkcode GIVES} or both, when that is known. */
+  readonly callees = new Int32Array(BATCH);
+  /** {@linkcode GETS} and {@linkcode GIVES} flags of each exchange, once computed. */
   readonly needs = new Uint8Array(BATCH);
   size = 0;
 
-  /** Moves the exchange at `from` to `to`, which closes gaps. */
+  /** Moves the exchange at index `from` to index `to`, to compact the batch. */
   move(from: number, to: number): void {
     this.callers[to] = this.callers[from]!;
-    this.called[to] = this.called[from]!;
+    this.callees[to] = this.callees[from]!;
     this.needs[to] = this.needs[from]!;
   }
 }

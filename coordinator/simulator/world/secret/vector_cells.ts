@@ -1,29 +1,28 @@
 /**
- * What the robots of the vectorized model know, now and when the round began. The data of a robot
- * is contiguous: most of a million robots are not in the processor's cache, and memory is read in
- * lines.
+ * Per-robot bitsets of the vectorized model: the current one and a snapshot from the start of the
+ * round. Each robot's data is contiguous, to minimize cache misses.
  *
  * @module
  */
 import type { TraceHash } from "../trace_hash.ts";
 
-/** A cell begins at a multiple of this many integers, so that none lies across two lines of memory. */
+/** Cell alignment in 32-bit integers, to avoid straddling cache lines. */
 const ALIGNMENT = 4;
 
 /**
- * 32-bit integers of one robot, in its cell and beside it. Without fields, what it knows now fits into
- * its cell; with them it would not come along in the same line of memory.
+ * Returns the number of 32-bit integers per robot inside and outside its cell. With extra fields,
+ * the current bitset is stored separately because it would not fit in the same cache line.
  */
-function sizesOf(words: number, fields: number): { cell: number; beside: number } {
+function sizesOf(words: number, fields: number): { cell: number; external: number } {
   const width = widthOf(words);
-  if (fields === 0) return { cell: 2 * width, beside: 0 };
-  return { cell: Math.ceil((width + fields) / ALIGNMENT) * ALIGNMENT, beside: width };
+  if (fields === 0) return { cell: 2 * width, external: 0 };
+  return { cell: Math.ceil((width + fields) / ALIGNMENT) * ALIGNMENT, external: width };
 }
 
-/** Bytes of one robot. */
+/** Returns the bytes stored per robot. */
 export function cellBytes(words: number, fields: number): number {
-  const { cell, beside } = sizesOf(words, fields);
-  return (cell + beside) * Int32Array.BYTES_PER_ELEMENT;
+  const { cell, external } = sizesOf(words, fields);
+  return (cell + external) * Int32Array.BYTES_PER_ELEMENT;
 }
 
 function widthOf(words: number): number {
@@ -31,47 +30,47 @@ function widthOf(words: number): number {
 }
 
 export class VectorCells {
-  /** Of each robot what it knew when the round began, then the fields of others. */
+  /** One cell per robot: its start-of-round bitset, followed by any extra fields. */
   readonly data: Int32Array;
   readonly size: number;
   readonly fieldsAt: number;
-  /** What each robot knows now, in steps of `#nowSize` from `#nowAt` on: in `data` or beside it. */
+  /** Current bitsets, with offset `#nowAt` and stride `#nowSize`. May alias `data`. */
   readonly #now: Int32Array;
   readonly #nowSize: number;
   readonly #nowAt: number;
   readonly #width: number;
-  /** Bits of the last integer that represent words. */
+  /** Mask of the valid bits in a bitset's last integer. */
   readonly #lastMask: number;
-  /** Kept, so that no compiler may leave the touching out. */
-  touched = 0;
+  /** Stores the prefetch result so that the compiler cannot eliminate the loads. */
+  prefetchSink = 0;
 
   constructor(robots: number, words: number, fields: number) {
-    const { cell, beside } = sizesOf(words, fields);
+    const { cell, external } = sizesOf(words, fields);
     const width = widthOf(words);
     this.#width = width;
     this.#lastMask = (-1 >>> (width * 32 - words)) | 0;
     this.size = cell;
     this.fieldsAt = width;
     this.data = new Int32Array(robots * cell);
-    this.#now = beside > 0 ? new Int32Array(robots * beside) : this.data;
-    this.#nowSize = beside > 0 ? beside : cell;
-    this.#nowAt = beside > 0 ? 0 : width;
+    this.#now = external > 0 ? new Int32Array(robots * external) : this.data;
+    this.#nowSize = external > 0 ? external : cell;
+    this.#nowAt = external > 0 ? 0 : width;
   }
 
   add(robot: number, index: number): void {
-    this.#now[this.#placeOf(robot) + (index >>> 5)]! |= 1 << (index & 31);
+    this.#now[this.#offsetOf(robot) + (index >>> 5)]! |= 1 << (index & 31);
   }
 
   /** The indexes of the words that `robot` knows, ascending. */
   words(robot: number): number[] {
     const bits = this.#width * 32;
-    const start = this.#placeOf(robot);
+    const start = this.#offsetOf(robot);
     return Array.from({ length: bits }, (_, index) => index).filter(
       (index) => ((this.#now[start + (index >>> 5)]! >>> (index & 31)) & 1) === 1,
     );
   }
 
-  keepAsBefore(): void {
+  snapshot(): void {
     const { data, size } = this;
     const now = this.#now;
     const width = this.#width;
@@ -81,42 +80,42 @@ export class VectorCells {
     }
   }
 
-  /** Looks at cells, so that their memory comes at the same time and not one after the other. */
-  touch(robots: Int32Array, count: number): void {
+  /** Loads the robots' cells back to back, so that the cache misses overlap. */
+  prefetch(robots: Int32Array, count: number): void {
     const { data, size } = this;
-    let touched = 0;
-    for (let at = 0; at < count; at++) touched ^= data[robots[at]! * size]!;
-    this.touched = touched;
+    let sink = 0;
+    for (let at = 0; at < count; at++) sink ^= data[robots[at]! * size]!;
+    this.prefetchSink = sink;
   }
 
-  /** The same for the present words. */
-  touchNow(robots: Int32Array, count: number): void {
+  /** Prefetches the robots' current bitsets. */
+  prefetchCurrent(robots: Int32Array, count: number): void {
     const now = this.#now;
     const nowSize = this.#nowSize;
     if (now === this.data) return;
-    let touched = 0;
-    for (let at = 0; at < count; at++) touched ^= now[robots[at]! * nowSize]!;
-    this.touched = touched;
+    let sink = 0;
+    for (let at = 0; at < count; at++) sink ^= now[robots[at]! * nowSize]!;
+    this.prefetchSink = sink;
   }
 
-  /** Whether `robot` knew anything that `other` did not. */
-  knewBeyond(robot: number, other: number): boolean {
+  /** Returns whether `robot` had a word that `other` lacked at the start of the round. */
+  hadExtraWords(robot: number, other: number): boolean {
     const { data, size } = this;
     const width = this.#width;
-    const mine = robot * size;
-    const theirs = other * size;
+    const robotOffset = robot * size;
+    const otherOffset = other * size;
     for (let w = 0; w < width; w++) {
-      if ((data[mine + w]! & ~data[theirs + w]!) !== 0) return true;
+      if ((data[robotOffset + w]! & ~data[otherOffset + w]!) !== 0) return true;
     }
     return false;
   }
 
-  /** Adds to what `to` knows what `from` knew when the round began; returns how many words are new. */
+  /** Merges the start-of-round bitset of `from` into `to`. Returns the number of new words. */
   learn(to: number, from: number, trace: TraceHash): number {
     const { data, size } = this;
     const now = this.#now;
     const width = this.#width;
-    const target = this.#placeOf(to);
+    const target = this.#offsetOf(to);
     const source = from * size;
     let words = 0;
     for (let w = 0; w < width; w++) {
@@ -131,14 +130,14 @@ export class VectorCells {
 
   knowsAll(robot: number): boolean {
     const now = this.#now;
-    const start = this.#placeOf(robot);
+    const start = this.#offsetOf(robot);
     const last = this.#width - 1;
     if (now[start + last] !== this.#lastMask) return false;
     for (let w = 0; w < last; w++) if (now[start + w] !== -1) return false;
     return true;
   }
 
-  #placeOf(robot: number): number {
+  #offsetOf(robot: number): number {
     return robot * this.#nowSize + this.#nowAt;
   }
 }

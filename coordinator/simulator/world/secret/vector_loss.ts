@@ -1,5 +1,6 @@
 /**
- * Loss in the vectorised model: the draws that the fault layer would make for the same messages.
+ * Message loss in the vectorized model. Drops exactly the messages that the fault injector would
+ * drop.
  *
  * @module
  */
@@ -9,10 +10,10 @@ import { FirstDraws } from "./first_draws.ts";
 import { BATCH, GETS, type VectorBatch } from "./vector_batch.ts";
 import type { VectorCells } from "./vector_cells.ts";
 
-/** Which messages loss is about: every one, or only those that carry words. */
+/** Which messages can be dropped: all, or only those that carry words. */
 export type LossOf = "messages" | "updates";
 
-/** The plan of a world in which nothing goes wrong but loss. */
+/** Returns a fault plan that contains only message loss. */
 export function lossPlan(loss: number, lossOf: LossOf): FaultPlan {
   if (loss === 0) return { rules: [] };
   const carrying = lossOf === "updates" ? { carrying: "update" as const } : {};
@@ -26,32 +27,34 @@ interface LossSetting {
   readonly seed: string;
 }
 
-/** Fields of a robot's cell: its key, and the messages it has sent besides ticks. */
+/** Extra fields per cell: the robot's key and its count of replies sent. */
 export const LOSS_FIELDS = 2;
 
 const KEY = 0;
 const SENT = 1;
 
-/** Decides about messages by sender, receiver and the sender's sequence number. */
+/** Drops messages deterministically, based on sender, receiver and sequence number. */
 export class VectorLoss {
-  /** A message is lost if a draw of 32 bits is below this. */
+  /** A message is dropped if its 32-bit random value is below this threshold. */
   readonly #lostBelow: number;
   readonly #updatesOnly: boolean;
   readonly #ruleKey: number;
   readonly #draws: FirstDraws;
   readonly #cells: VectorCells;
-  /** Messages that each robot had sent besides ticks when the round began. */
+  /** Each robot's count of replies sent, as of the start of the round. */
   readonly #sentBefore: Int32Array;
-  /** Senders and receivers of the third messages of the round. */
-  readonly #keptFrom: Int32Array;
-  readonly #keptTo: Int32Array;
-  #keptCount = 0;
-  #handedOut = 0;
+  /**
+   * Senders and receivers of this round's deferred updates (the third message of each exchange).
+   */
+  readonly #deferredFrom: Int32Array;
+  readonly #deferredTo: Int32Array;
+  #deferredCount = 0;
+  #deferredSent = 0;
   #ticks = 0;
 
   /**
-   * @param robotKeys A hash of each robot's name.
-   * @param cells With room for {@linkcode LOSS_FIELDS}.
+   * @param robotKeys Hash of each robot's ID.
+   * @param cells Must reserve {@linkcode LOSS_FIELDS} extra fields.
    */
   constructor(
     { robots, loss, lossOf, seed }: LossSetting,
@@ -64,31 +67,31 @@ export class VectorLoss {
     this.#draws = new FirstDraws(seed);
     this.#cells = cells;
     this.#sentBefore = new Int32Array(robots);
-    this.#keptFrom = new Int32Array(robots);
-    this.#keptTo = new Int32Array(robots);
+    this.#deferredFrom = new Int32Array(robots);
+    this.#deferredTo = new Int32Array(robots);
     const { data, size, fieldsAt } = cells;
     for (let i = 0; i < robots; i++) data[i * size + fieldsAt + KEY] = robotKeys[i]!;
   }
 
-  /** @param round From 0. */
+  /** Resets the per-round state. @param round Zero-based round number. */
   beginRound(round: number): void {
     const { data, size, fieldsAt } = this.#cells;
     this.#ticks = round + 1;
-    this.#keptCount = 0;
-    this.#handedOut = 0;
+    this.#deferredCount = 0;
+    this.#deferredSent = 0;
     const sentBefore = this.#sentBefore;
     for (let i = 0; i < sentBefore.length; i++) sentBefore[i] = data[i * size + fieldsAt + SENT]!;
   }
 
   /** Removes exchanges whose first message, the summary, is lost. */
-  passSummaries(batch: VectorBatch): void {
+  filterSummaries(batch: VectorBatch): void {
     if (this.#updatesOnly) return;
     const { data, size, fieldsAt } = this.#cells;
-    const { callers, called } = batch;
+    const { callers, callees } = batch;
     let passed = 0;
     for (let at = 0; at < batch.size; at++) {
       const from = callers[at]! * size + fieldsAt;
-      const to = called[at]! * size + fieldsAt;
+      const to = callees[at]! * size + fieldsAt;
       const seq = this.#ticks + this.#sentBefore[callers[at]!]!;
       const lost = this.#loses(data[from + KEY]!, data[to + KEY]!, seq);
       batch.move(at, passed);
@@ -97,58 +100,58 @@ export class VectorLoss {
     batch.size = passed;
   }
 
-  /** Removes exchanges whose answer is lost. All of them have been sent. */
-  passAnswers(batch: VectorBatch): void {
+  /** Removes exchanges whose reply is dropped. Dropped replies still use a sequence number. */
+  filterReplies(batch: VectorBatch): void {
     const { data, size, fieldsAt } = this.#cells;
-    const { callers, called, needs } = batch;
+    const { callers, callees, needs } = batch;
     let passed = 0;
     for (let at = 0; at < batch.size; at++) {
-      const from = called[at]! * size + fieldsAt;
+      const from = callees[at]! * size + fieldsAt;
       const to = callers[at]! * size + fieldsAt;
       const sent = (data[from + SENT]! += 1);
-      const matters = !this.#updatesOnly || (needs[at]! & GETS) !== 0;
-      const lost = matters && this.#loses(data[from + KEY]!, data[to + KEY]!, this.#ticks + sent);
+      const isDroppable = !this.#updatesOnly || (needs[at]! & GETS) !== 0;
+      const lost =
+        isDroppable && this.#loses(data[from + KEY]!, data[to + KEY]!, this.#ticks + sent);
       batch.move(at, passed);
       if (!lost) passed += 1;
     }
     batch.size = passed;
   }
 
-  /** Notes a third message, which is sent when all answers are. */
-  keep(from: number, to: number): void {
-    this.#keptFrom[this.#keptCount] = from;
-    this.#keptTo[this.#keptCount] = to;
-    this.#keptCount += 1;
+  /** Defers the final update of an exchange until all replies in the round have been sent. */
+  defer(from: number, to: number): void {
+    this.#deferredFrom[this.#deferredCount] = from;
+    this.#deferredTo[this.#deferredCount] = to;
+    this.#deferredCount += 1;
   }
 
   /**
-   * Sends the next third messages, in the order of {@linkcode keep}: those that arrive are left in
-   * `batch`, from callers to called.
+   * Sends the next batch of deferred updates in order, leaving the delivered ones in `batch`.
    *
-   * @returns Whether there were any.
+   * @returns `false` if no deferred updates remained.
    */
-  handOut(batch: VectorBatch): boolean {
+  sendDeferred(batch: VectorBatch): boolean {
     const { data, size, fieldsAt } = this.#cells;
-    const { callers, called } = batch;
-    const start = this.#handedOut;
-    const count = Math.min(BATCH, this.#keptCount - start);
+    const { callers, callees } = batch;
+    const start = this.#deferredSent;
+    const count = Math.min(BATCH, this.#deferredCount - start);
     for (let at = 0; at < count; at++) {
-      callers[at] = this.#keptFrom[start + at]!;
-      called[at] = this.#keptTo[start + at]!;
+      callers[at] = this.#deferredFrom[start + at]!;
+      callees[at] = this.#deferredTo[start + at]!;
     }
-    this.#cells.touch(called, count);
-    this.#cells.touchNow(called, count);
+    this.#cells.prefetch(callees, count);
+    this.#cells.prefetchCurrent(callees, count);
     let passed = 0;
     for (let at = 0; at < count; at++) {
       const from = callers[at]! * size + fieldsAt;
-      const to = called[at]! * size + fieldsAt;
+      const to = callees[at]! * size + fieldsAt;
       const sent = (data[from + SENT]! += 1);
       const lost = this.#loses(data[from + KEY]!, data[to + KEY]!, this.#ticks + sent);
       batch.move(at, passed);
       if (!lost) passed += 1;
     }
     batch.size = passed;
-    this.#handedOut = start + count;
+    this.#deferredSent = start + count;
     return count > 0;
   }
 

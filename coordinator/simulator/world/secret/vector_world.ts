@@ -1,24 +1,24 @@
 /**
- * The robots of the vectorised model and their rounds.
+ * Executes the rounds of the vectorized model.
  *
- * A round is what the engine does when all robots tick at the same moment and every message takes
- * equally long. Summaries arrive together, before anybody has learned anything; so answers, and the
- * updates that answer these, speak of what was known when the round began:
+ * A round reproduces the engine's behavior with simultaneous ticks and constant latency. All
+ * summaries arrive before any state changes, so every message reflects the state at the start of
+ * the round:
  *
  * ```text
  * i --summary--> j   j --update, summary--> i   i --update--> j
  * ```
  *
- * Three things of the engine are not copied but follow: what the third message carries is what i
- * knew beyond j at the start, as i has only learned from j by then; a message whose answer would be
- * empty needs no draw; and sequence numbers count as the engine counts, ticks first, then answers in
- * the order of those who asked, then third messages.
+ * Three properties follow. The third message carries the words that i had and j lacked at the
+ * start, because i has learned only from j by then. A message whose reply would be empty needs no
+ * loss decision. Sequence numbers are assigned as in the engine: ticks first, then replies in
+ * caller order, then third messages.
  *
  * @module
  */
 import type { Exchange } from "../../../../robots/engine/robot.ts";
 import { hash32, seededRandom } from "../../../../robots/engine/random.ts";
-import { dealTo } from "../../../../robots/secret/deal.ts";
+import { assignWords } from "../../../../robots/secret/distribute.ts";
 import { FirstDraws } from "./first_draws.ts";
 import { TraceHash } from "../trace_hash.ts";
 import { BATCH, GETS, GIVES, VectorBatch } from "./vector_batch.ts";
@@ -35,19 +35,22 @@ export interface VectorSetting {
   readonly seed: string;
 }
 
-/** How much a robot knows, in a byte: a million of these stay in the processor's cache. */
+/** One-byte summary of a robot's progress, small enough that a million fit in the CPU cache. */
 const NOTHING = 0;
 const SOME = 1;
 const ALL = 2;
 
-/** All robots between two rounds. */
+/** State of all robots between rounds. */
 export class VectorWorld {
   readonly #robots: number;
   readonly #pulls: boolean;
   readonly #pushes: boolean;
   readonly #cells: VectorCells;
   readonly #keys: Int32Array;
-  /** {@linkcode NOTHING}, {@linkcode SOME} or {@linkcode ALL}: when the round began, and now. */
+  /**
+   * Each robot's level ({@linkcode NOTHING}, {@linkcode SOME} or {@linkcode ALL}) at the start of
+   * the round.
+   */
   readonly #levelsBefore: Uint8Array;
   readonly #levels: Uint8Array;
   readonly #peers: FirstDraws;
@@ -72,7 +75,7 @@ export class VectorWorld {
     this.#levelsBefore = new Uint8Array(robots);
     this.#levels = new Uint8Array(robots);
     this.#peers = new FirstDraws(`${seed}:peers`);
-    dealTo(words, robots, copies, seededRandom(`${seed}:deal`), (robot, index) => {
+    assignWords(words, robots, copies, seededRandom(`${seed}:deal`), (robot, index) => {
       this.#cells.add(robot, index);
       this.#gained(robot, 1);
     });
@@ -86,7 +89,7 @@ export class VectorWorld {
     return this.#complete;
   }
 
-  /** Summed over all robots. */
+  /** Total number of words known by all robots. */
   get known(): number {
     return this.#known;
   }
@@ -108,55 +111,55 @@ export class VectorWorld {
     return this.#cells.words(robot);
   }
 
-  /** One round: each robot begins one exchange. */
+  /** Runs one round, in which each robot initiates one exchange. */
   round(): void {
-    this.#cells.keepAsBefore();
+    this.#cells.snapshot();
     this.#levelsBefore.set(this.#levels);
     this.#loss?.beginRound(this.#rounds);
     for (let start = 0; start < this.#robots; start += BATCH) {
       this.#findPeers(start, Math.min(start + BATCH, this.#robots));
-      this.#leaveOutEquals();
+      this.#skipEqualPairs();
       this.#findNeeds();
-      this.#loss?.passSummaries(this.#batch);
-      this.#answer();
+      this.#loss?.filterSummaries(this.#batch);
+      this.#reply();
     }
     this.#messages += this.#robots;
-    while (this.#loss?.handOut(this.#batch)) this.#give();
+    while (this.#loss?.sendDeferred(this.#batch)) this.#deliverUpdates();
     this.#rounds += 1;
   }
 
-  /** Draws the peers of the robots from `start` to before `end`. */
+  /** Picks a random peer for each robot in [`start`, `end`). */
   #findPeers(start: number, end: number): void {
-    const { callers, called } = this.#batch;
+    const { callers, callees } = this.#batch;
     const levels = this.#levelsBefore;
     const keys = this.#keys;
     const peers = this.#peers;
     const round = this.#rounds;
     const others = this.#robots - 1;
-    // A robot that can neither give nor learn anything needs no peer.
+    // Skip robots whose exchange cannot transfer any words.
     const idle = this.#pulls ? (this.#pushes ? -1 : ALL) : NOTHING;
     let size = 0;
     for (let i = start; i < end; i++) {
       if (levels[i] === idle) continue;
       const other = Math.floor(peers.at(keys[i]!, round, 0, 0) * others);
       callers[size] = i;
-      called[size] = other < i ? other : other + 1;
+      callees[size] = other < i ? other : other + 1;
       size += 1;
     }
     this.#batch.size = size;
   }
 
-  /** Leaves out calls between two that both know nothing, or both everything. */
-  #leaveOutEquals(): void {
-    const { callers, called, size } = this.#batch;
+  /** Removes exchanges in which both robots are empty or both are complete. */
+  #skipEqualPairs(): void {
+    const { callers, callees, size } = this.#batch;
     const levels = this.#levelsBefore;
     let left = 0;
     for (let at = 0; at < size; at++) {
       const i = callers[at]!;
-      const j = called[at]!;
+      const j = callees[at]!;
       const level = levels[i]!;
       callers[left] = i;
-      called[left] = j;
+      callees[left] = j;
       if (level === SOME || level !== levels[j]) left += 1;
     }
     this.#batch.size = left;
@@ -168,12 +171,13 @@ export class VectorWorld {
     const cells = this.#cells;
     const gets = this.#pulls ? GETS : 0;
     const gives = this.#pushes ? GIVES : 0;
-    cells.touch(batch.called, batch.size);
+    cells.prefetch(batch.callees, batch.size);
     let size = 0;
     for (let at = 0; at < batch.size; at++) {
       const i = batch.callers[at]!;
-      const j = batch.called[at]!;
-      const needs = (cells.knewBeyond(j, i) ? gets : 0) | (cells.knewBeyond(i, j) ? gives : 0);
+      const j = batch.callees[at]!;
+      const needs =
+        (cells.hadExtraWords(j, i) ? gets : 0) | (cells.hadExtraWords(i, j) ? gives : 0);
       batch.needs[at] = needs;
       batch.move(at, size);
       if (needs !== 0) size += 1;
@@ -181,30 +185,30 @@ export class VectorWorld {
     batch.size = size;
   }
 
-  /** The peers answer, and the callers learn and send their words. */
-  #answer(): void {
+  /** Delivers the peers' replies and sends the callers' updates. */
+  #reply(): void {
     const batch = this.#batch;
     const loss = this.#loss;
     this.#messages += batch.size;
     for (let at = 0; at < batch.size; at++)
       if ((batch.needs[at]! & GETS) !== 0) this.#payloads += 1;
-    if (loss !== undefined) loss.passAnswers(batch);
-    else if (this.#pushes) this.#cells.touchNow(batch.called, batch.size);
+    if (loss !== undefined) loss.filterReplies(batch);
+    else if (this.#pushes) this.#cells.prefetchCurrent(batch.callees, batch.size);
     for (let at = 0; at < batch.size; at++) {
       const i = batch.callers[at]!;
-      const j = batch.called[at]!;
+      const j = batch.callees[at]!;
       if ((batch.needs[at]! & GETS) !== 0) this.#learn(i, j);
       if ((batch.needs[at]! & GIVES) === 0) continue;
       this.#messages += 1;
       this.#payloads += 1;
       if (loss === undefined) this.#learn(j, i);
-      else loss.keep(i, j);
+      else loss.defer(i, j);
     }
   }
 
-  #give(): void {
-    const { callers, called, size } = this.#batch;
-    for (let at = 0; at < size; at++) this.#learn(called[at]!, callers[at]!);
+  #deliverUpdates(): void {
+    const { callers, callees, size } = this.#batch;
+    for (let at = 0; at < size; at++) this.#learn(callees[at]!, callers[at]!);
   }
 
   #learn(to: number, from: number): void {
@@ -212,7 +216,7 @@ export class VectorWorld {
     if (words > 0) this.#gained(to, words);
   }
 
-  /** `robot` has learned so many words. */
+  /** Updates the counters after `robot` has learned `words` new words. */
   #gained(robot: number, words: number): void {
     this.#known += words;
     const all = this.#cells.knowsAll(robot);

@@ -1,45 +1,46 @@
 /**
- * The invariant of a mesh that a counter never counts anything twice, and misses nothing once all have come
- * together: neither when nodes begin again, nor while they take over what earlier lives have counted.
+ * Mesh invariant: a counter never counts an increment twice, and includes every acknowledged
+ * increment after convergence. This must also hold across restarts and while nodes absorb the
+ * counts of earlier generations.
  *
  * @module
  */
 import type { MeshCounter } from "../../../../robots/mesh/merged_map.ts";
 import type { Invariant } from "./system.ts";
 
-/** How often a node was asked to count in one life. */
+/** Increments made by one generation of a node. */
 export interface Counts {
   readonly made: number;
   readonly acknowledged: number;
 }
 
-interface Counting {
+interface CounterNode {
   readonly votes: MeshCounter;
   readonly counts: Counts;
 }
 
-export function countedOnce(): Invariant<Counting, unknown> {
-  const generations = new Set<Counts>();
-  /** The highest value that each life has shown. */
-  const shown = new WeakMap<Counting, number>();
-  const sum = (what: keyof Counts): number =>
-    [...generations].reduce((total, counts) => total + counts[what], 0);
-  const wrong = (value: number, least: number, of: string): string | undefined =>
-    value >= least && value <= sum("made")
+export function countedOnce(): Invariant<CounterNode, unknown> {
+  const allCounts = new Set<Counts>();
+  /** Highest counter value read from each node instance. */
+  const lastRead = new WeakMap<CounterNode, number>();
+  const sum = (field: keyof Counts): number =>
+    [...allCounts].reduce((total, counts) => total + counts[field], 0);
+  const checkRange = (value: number, min: number, minLabel: string): string | undefined =>
+    value >= min && value <= sum("made")
       ? undefined
-      : `a counter must show ${of} ${least} to ${sum("made")}: it shows ${value}`;
+      : `counter must be between ${min} (${minLabel}) and ${sum("made")}, got ${value}`;
   return {
     name: "counted_once",
-    operated({ node }) {
-      generations.add(node.counts);
+    afterOperation({ node }) {
+      allCounts.add(node.counts);
       const { value } = node.votes;
-      const before = shown.get(node) ?? 0;
-      shown.set(node, value);
-      return wrong(value, before, "what it has shown, so");
+      const before = lastRead.get(node) ?? 0;
+      lastRead.set(node, value);
+      return checkRange(value, before, "previously read");
     },
-    ended(nodes) {
+    atEnd(nodes) {
       const found = nodes.map(({ node }) =>
-        wrong(node.votes.value, sum("acknowledged"), "all that was acknowledged, so"),
+        checkRange(node.votes.value, sum("acknowledged"), "acknowledged"),
       );
       return found.find((each) => each !== undefined);
     },

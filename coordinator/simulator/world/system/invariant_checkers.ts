@@ -1,64 +1,74 @@
 /**
- * The invariants of a system as checkers of its world.
+ * Adapts the invariants of a system to the simulator's checker interface.
  *
  * @module
  */
 import type { Checker } from "../../invariants/checker.ts";
 import { Findings } from "../../invariants/findings.ts";
-import type { LifecycleListener } from "./system_life.ts";
-import type { Invariant, Occasion } from "./system.ts";
+import type { LifecycleListener } from "./node_instance.ts";
+import type { Invariant, InvariantContext } from "./system.ts";
 
 interface Outcome<Node> {
-  readonly nodes: readonly Occasion<Node>[];
+  readonly nodes: readonly InvariantContext<Node>[];
   readonly converged: boolean;
 }
 
-export const CONVERGENCE = "convergence";
+const CONVERGENCE = "convergence";
 
 export class InvariantCheckers<Operation, Node> implements LifecycleListener<Operation, Node> {
   readonly checkers: readonly Checker<number, never>[];
   readonly #invariants: readonly (readonly [Invariant<Node, Operation>, Findings])[];
-  readonly #occasion: (index: number, node: Node) => Occasion<Node>;
+  readonly #contextOf: (index: number, node: Node) => InvariantContext<Node>;
 
   constructor(
     invariants: readonly Invariant<Node, Operation>[],
-    occasion: (index: number, node: Node) => Occasion<Node>,
+    contextOf: (index: number, node: Node) => InvariantContext<Node>,
     outcome: () => Outcome<Node>,
   ) {
-    this.#occasion = occasion;
+    this.#contextOf = contextOf;
     this.#invariants = invariants.map((each) => [each, new Findings(each.name)]);
     const convergence = new Findings(CONVERGENCE);
     this.checkers = [
       Object.assign(convergence, {
         ended(_nodes: readonly number[], atMs: number): void {
           if (!outcome().converged)
-            convergence.report(atMs, -1, "all nodes must agree after all faults: they do not");
+            convergence.report(atMs, -1, "nodes did not converge after faults ended");
         },
       }),
       ...this.#invariants.map(([invariant, findings]) =>
         Object.assign(findings, {
           ended(_nodes: readonly number[], atMs: number): void {
             const { nodes, converged } = outcome();
-            if (converged) note(findings, atMs, -1, invariant.ended?.(nodes));
+            if (converged) reportIfViolated(findings, atMs, -1, invariant.atEnd?.(nodes));
           },
         }),
       ),
     ];
   }
 
-  operated(index: number, node: Node, operation: Operation, result: unknown): void {
-    const at = this.#occasion(index, node);
+  afterOperation(index: number, node: Node, operation: Operation, result: unknown): void {
+    const context = this.#contextOf(index, node);
     for (const [invariant, findings] of this.#invariants)
-      note(findings, at.atMs, index, invariant.operated?.(at, operation, result));
+      reportIfViolated(
+        findings,
+        context.atMs,
+        index,
+        invariant.afterOperation?.(context, operation, result),
+      );
   }
 
-  stepped(index: number, node: Node): void {
-    const at = this.#occasion(index, node);
+  afterStep(index: number, node: Node): void {
+    const context = this.#contextOf(index, node);
     for (const [invariant, findings] of this.#invariants)
-      note(findings, at.atMs, index, invariant.stepped?.(at));
+      reportIfViolated(findings, context.atMs, index, invariant.afterStep?.(context));
   }
 }
 
-function note(findings: Findings, atMs: number, index: number, what: string | undefined): void {
-  if (what !== undefined) findings.report(atMs, index, what);
+function reportIfViolated(
+  findings: Findings,
+  atMs: number,
+  index: number,
+  violation: string | undefined,
+): void {
+  if (violation !== undefined) findings.report(atMs, index, violation);
 }

@@ -1,6 +1,6 @@
 /**
- * A mesh in the simulated world: clients set and delete keys, count and show that they are there, while
- * everything goes wrong. Nothing that was acknowledged may get lost.
+ * The mesh as a simulated system. Under faults, clients set and delete keys, increment a counter
+ * and announce their presence. No acknowledged write may be lost.
  *
  * @module
  */
@@ -11,51 +11,51 @@ import { MeshCounter } from "../../../../robots/mesh/merged_map.ts";
 import type { MeshCore } from "../../../../robots/mesh/mesh_core.ts";
 import { KIND, prefixOf } from "../../../../robots/mesh/values.ts";
 import { type Counts, countedOnce } from "./counted_once.ts";
-import { beginMeshGeneration, BYTES } from "./mesh_life.ts";
-import { nothingLost, type Write } from "./nothing_lost.ts";
+import { startMeshInstance, BYTES } from "./mesh_instance.ts";
+import { noLostWrite, type Write } from "./no_lost_write.ts";
 import type { System, SystemNode } from "./system.ts";
 
-/** Few, so that writes meet. */
+/** A small key space makes write conflicts likely. */
 const KEYS = 5;
 
 export type MeshOperation =
   | { readonly kind: "set"; readonly key: string; readonly value: number }
   | { readonly kind: "delete"; readonly key: string }
   | { readonly kind: "count" }
-  /** Sets a key that is there only as long as this life. */
+  /** Sets an ephemeral key, which expires with the node's current generation. */
   | { readonly kind: "appear" };
 
 export interface MeshNode extends SystemNode<Uint8Array, MeshOperation> {
   readonly core: MeshCore;
-  /** Since they were last taken out. */
+  /** Writes that the invariant has not consumed yet. */
   readonly writes: Write[];
   readonly counts: Counts;
   readonly votes: MeshCounter;
 }
 
-export const meshSystem: System<Uint8Array, MeshOperation, MeshNode> = {
+const meshSystem: System<Uint8Array, MeshOperation, MeshNode> = {
   codec: BYTES,
   create(environment) {
     const { id } = environment;
-    const generation = beginMeshGeneration(environment);
-    const { store, flush } = generation;
+    const instance = startMeshInstance(environment);
+    const { store, flush } = instance;
     const map = new MeshMap(store, "");
     const votes = new MeshCounter(store, "votes");
     const writes: Write[] = [];
     const counts = { made: 0, acknowledged: 0 };
     return {
       get core() {
-        return generation.core;
+        return instance.core;
       },
       writes,
       counts,
       votes,
-      receive: (message) => generation.core.receive(message),
+      receive: (message) => instance.core.receive(message),
       operate(operation) {
         const { kind } = operation;
         if (kind === "appear") {
           map.set(`here/${id}`, true, { ephemeral: true });
-          return "there";
+          return "present";
         }
         if (kind === "count") {
           votes.add();
@@ -64,12 +64,12 @@ export const meshSystem: System<Uint8Array, MeshOperation, MeshNode> = {
           return "counted";
         }
         const { key } = operation;
-        const standing = (): KvHistory | undefined =>
-          generation.core.state.history(prefixOf(KIND.map, "") + key);
-        const before = standing()?.stamp;
+        const currentVersion = (): KvHistory | undefined =>
+          instance.core.state.history(prefixOf(KIND.map, "") + key);
+        const before = currentVersion()?.stamp;
         if (kind === "set") map.set(key, operation.value);
-        else if (!map.delete(key)) return "not there";
-        const { stamp } = standing()!;
+        else if (!map.delete(key)) return "not found";
+        const { stamp } = currentVersion()!;
         const write: Write = {
           key,
           stamp,
@@ -84,14 +84,14 @@ export const meshSystem: System<Uint8Array, MeshOperation, MeshNode> = {
     };
   },
   operation(random) {
-    const chance = random();
-    if (chance < 0.1) return { kind: "appear" };
-    if (chance < 0.3) return { kind: "count" };
+    const roll = random();
+    if (roll < 0.1) return { kind: "appear" };
+    if (roll < 0.3) return { kind: "count" };
     const key = `k${randomBelow(random, KEYS)}`;
-    if (chance < 0.5) return { kind: "delete", key };
+    if (roll < 0.5) return { kind: "delete", key };
     return { kind: "set", key, value: randomBelow(random, 1000) };
   },
-  invariants: () => [nothingLost(), countedOnce()],
+  invariants: () => [noLostWrite(), countedOnce()],
   converged: haveEqualStates,
 };
 
@@ -100,7 +100,7 @@ function haveEqualStates(nodes: readonly MeshNode[]): boolean {
   return others.every((each) => each === first);
 }
 
-/** Two writes may have set the same value, so the stamp counts, too. */
+/** Includes timestamps, because two different writes may set the same value. */
 function stateOf({ state }: MeshCore): string {
   const live = state.liveKeys().map((key) => [key, state.get(key), state.history(key)!.stamp]);
   return JSON.stringify(live);

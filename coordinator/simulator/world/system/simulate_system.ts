@@ -1,12 +1,12 @@
 /**
- * Runs a {@linkcode System} through a scenario, like the secret's robots.
+ * Runs a {@linkcode System} through a scenario.
  *
  * @module
  */
 import { parseJson, stringifyJson } from "../../../../robots/engine/json.ts";
 import type { Message } from "../../../../robots/engine/message.ts";
 import type { ReplicaCodec } from "../../../../robots/engine/replica.ts";
-import { Watch } from "../../invariants/watch.ts";
+import { CheckerSet } from "../../invariants/checker_set.ts";
 import { SimulationObserver } from "../observer.ts";
 import { outcomeOf, type SimulationOutcome } from "../outcome.ts";
 import type { Scenario } from "../scenario.ts";
@@ -15,13 +15,16 @@ import { TimingWheel } from "../timing_wheel.ts";
 import { World } from "../world.ts";
 import { WorldFaults } from "../world_faults.ts";
 import { InvariantCheckers } from "./invariant_checkers.ts";
-import type { MessageCodec, Occasion, System, SystemNode } from "./system.ts";
+import type { MessageCodec, InvariantContext, System, SystemNode } from "./system.ts";
 import { SystemPopulation } from "./system_population.ts";
 
 /**
- * A simulator for one system. Sweeps, shrinking and replay work as for the secret. Words, copies
- * and exchange have no meaning here; clients send each node an operation once in `gossipMs`, until
- * `faultsMs`.
+ * Creates a simulator for `system`. Each node receives one client operation every `gossipMs` until
+ * `faultsMs`. The scenario's `words`, `copies` and `exchange` are ignored.
+ *
+ * @returns A function that runs one scenario synchronously. It reports invariant violations in the
+ *   outcome and propagates exceptions thrown by nodes. Only the `recorder` and `wheel` options
+ *   apply.
  */
 export function simulateSystem<M, Operation, Node extends SystemNode<M, Operation>>(
   system: System<M, Operation, Node>,
@@ -29,20 +32,20 @@ export function simulateSystem<M, Operation, Node extends SystemNode<M, Operatio
   const codec = replicaCodec(system.codec ?? JSON_CODEC);
   return (scenario, { recorder, wheel = new TimingWheel() } = {}) => {
     wheel.clear();
-    const occasion = (index: number, node: Node): Occasion<Node> => ({
+    const contextOf = (index: number, node: Node): InvariantContext<Node> => ({
       node,
       id: population.ids[index]!,
       atMs: world.nowUs / 1000,
     });
-    const invariants = new InvariantCheckers(system.invariants(), occasion, () => ({
-      nodes: population.nodes.flatMap((node, index) => (node ? [occasion(index, node)] : [])),
+    const invariants = new InvariantCheckers(system.invariants(), contextOf, () => ({
+      nodes: population.nodes.flatMap((node, index) => (node ? [contextOf(index, node)] : [])),
       converged: population.converged,
     }));
     const listener = {
-      stepped: (index: number, node: Node) => invariants.stepped(index, node),
-      operated: (index: number, node: Node, operation: Operation, result: unknown) => {
-        witness.operated(index, operation, result);
-        invariants.operated(index, node, operation, result);
+      afterStep: (index: number, node: Node) => invariants.afterStep(index, node),
+      afterOperation: (index: number, node: Node, operation: Operation, result: unknown) => {
+        observer.operated(index, operation, result);
+        invariants.afterOperation(index, node, operation, result);
       },
     };
     const population: SystemPopulation<M, Operation, Node> = new SystemPopulation({
@@ -52,11 +55,11 @@ export function simulateSystem<M, Operation, Node extends SystemNode<M, Operatio
       trueMs: () => world.nowUs / 1000,
     });
     const faults = new WorldFaults(scenario, population);
-    const watch = new Watch<number, Message<undefined, M>>(invariants.checkers);
-    const witness = new SimulationObserver<undefined, M, number>({
+    const checkerSet = new CheckerSet<number, Message<undefined, M>>(invariants.checkers);
+    const observer = new SimulationObserver<undefined, M, number>({
       population,
       faults,
-      watch,
+      checkerSet,
       recorder,
     });
     const world = new World<undefined, M, number>({
@@ -65,17 +68,17 @@ export function simulateSystem<M, Operation, Node extends SystemNode<M, Operatio
       codec,
       wheel,
       faults,
-      witness,
-      // A node may change an object after it has sent it.
+      observer,
+      // Encode every message, because a node may mutate an object after sending it.
       wire: true,
       untilConverged: false,
     });
     world.run();
-    return outcomeOf(world, witness, faults);
+    return outcomeOf(world, observer, faults);
   };
 }
 
-/** What comes back is what was sent: bytes that were damaged do not get here. */
+/** Decoding cannot fail: corrupted messages are rejected before they reach this codec. */
 const JSON_CODEC = {
   encode: (message: unknown) => new TextEncoder().encode(stringifyJson(message)),
   decode: (bytes: Uint8Array) => parseJson(new TextDecoder().decode(bytes)) as never,

@@ -1,85 +1,105 @@
 /**
- * The contract of a system that lives in the simulated world: how its nodes are made, what clients do
- * with them, and what must hold. Faults, sweeps, shrinking and replay come with the world.
+ * Interfaces for simulating a custom system: node construction, client operations and invariants.
+ * The simulator provides fault injection, seed sweeps, shrinking and replay.
  *
  * @module
  */
 import type { Random } from "../../../../robots/engine/random.ts";
-import type { Environment } from "../../../../robots/engine/surroundings.ts";
+import type { Environment } from "../../../../robots/engine/environment.ts";
 import type { Disk } from "../../../../robots/storage/disk_contract.ts";
 
-/** All that a node has. There is no other time, chance, network or memory that outlives it. */
+/**
+ * The clocks, randomness, network and storage available to a simulated node. To keep runs
+ * deterministic, a node must not use any others.
+ */
 export interface SystemEnvironment<Message> extends Environment {
-  /** Such as `r1`. */
+  /** ID of this node, such as `r1`. */
   readonly id: string;
-  /** All nodes, including itself. */
+  /** IDs of all nodes, including this one. */
   readonly ids: readonly string[];
-  /** Which incarnation this is, from 1. */
+  /** Number of times this node has started; 1 on the first start. */
   readonly generation: number;
   /**
-   * The clock of its machine, milliseconds since the Unix epoch. Faults strike this one: it may be wrong and
-   * jump, while `nowMs` goes on evenly.
+   * Returns the node's wall-clock time in milliseconds since the Unix epoch. Clock faults can skew
+   * it or make it jump, whereas `nowMs` stays monotonic.
    */
   readonly wallMs: () => number;
-  /** What its next life will find. */
+  /** Storage that survives restarts. */
   readonly disk: Disk;
-  /** Sends a message, which may get lost, come late, twice or not in order. Never to itself. */
+  /**
+   * Sends `message` to node `to`. The message may be dropped, delayed, duplicated or reordered.
+   * Messages addressed to the sender are ignored.
+   *
+   * @throws InvalidValueError if `to` is not in `ids`.
+   */
   readonly send: (to: string, message: Message) => void;
 }
 
-/** One incarnation of a node. */
+/** A running node. Every restart creates a new instance. */
 export interface SystemNode<Message, Operation> {
+  /** Handles a message from the node whose ID is `from`. */
   receive(message: Message, from: string): void;
-  /** Carries out a client's operation; returns the answer. */
+  /** Executes a client operation and returns its result. */
   operate(operation: Operation): unknown;
 }
 
-/** The node that acted, and the state of the run. */
-export interface Occasion<Node> {
+/** The argument passed to invariant hooks. */
+export interface InvariantContext<Node> {
+  /** The node instance returned by {@linkcode System.create}. */
   readonly node: Node;
+  /** ID of the node, such as `r1`. */
   readonly id: string;
+  /** Virtual time since the start of the run, in milliseconds. */
   readonly atMs: number;
 }
 
 /**
- * What must hold. Each hook returns one line when it does not: what must be, and what was seen. Keeps its
- * own books and changes nothing.
+ * A property checked during a run. Each hook returns `undefined` if the property holds, or a
+ * one-line description of the violation. Hooks may keep their own state but must not modify nodes.
  */
 export interface Invariant<Node, Operation> {
+  /** Name shown in violation reports. */
   readonly name: string;
-  /** A client's operation has been carried out. */
-  operated?(at: Occasion<Node>, operation: Operation, result: unknown): string | undefined;
-  /** A node has begun, received a message, handled a timer or served a client. */
-  stepped?(at: Occasion<Node>): string | undefined;
-  /** All faults are over and the nodes have come together. */
-  ended?(nodes: readonly Occasion<Node>[]): string | undefined;
+  /** Called after a node executes a client operation, with the operation and its result. */
+  afterOperation?(
+    context: InvariantContext<Node>,
+    operation: Operation,
+    result: unknown,
+  ): string | undefined;
+  /** Called after a node starts, receives a message, handles a timer or executes an operation. */
+  afterStep?(context: InvariantContext<Node>): string | undefined;
+  /** Called once with all nodes, after faults have ended and the nodes have converged. */
+  atEnd?(nodes: readonly InvariantContext<Node>[]): string | undefined;
 }
 
-/** How messages become bytes, where JSON is not enough. */
+/** Serialization for messages that JSON cannot represent. */
 export interface MessageCodec<Message> {
+  /** Serializes a message. */
   readonly encode: (message: Message) => Uint8Array;
-  /** `undefined` for bytes that are no message. Never throws. */
+  /** Deserializes a message, or returns `undefined` if the bytes are invalid. Must not throw. */
   readonly decode: (bytes: Uint8Array) => Message | undefined;
 }
 
 /**
- * @example A set that grows, which every node tells every other one each 100 ms.
+ * Definition of a distributed system to simulate.
+ *
+ * @example A grow-only set that each node broadcasts every 100 ms.
  * ```ts
  * import { DEFAULT_SCENARIO } from "../scenario.ts";
  * import { simulateSystem } from "./simulate_system.ts";
  * import type { System } from "./system.ts";
  * const system: System<string[], string> = {
  *   create({ ids, after, send }) {
- *     const held = new Set<string>();
- *     const tell = (): void => {
- *       for (const id of ids) send(id, [...held]);
- *       after(100, tell);
+ *     const elements = new Set<string>();
+ *     const broadcast = (): void => {
+ *       for (const id of ids) send(id, [...elements]);
+ *       after(100, broadcast);
  *     };
- *     after(100, tell);
+ *     after(100, broadcast);
  *     return {
- *       receive: (items) => items.forEach((item) => held.add(item)),
- *       operate: (item) => void held.add(item),
- *       held,
+ *       receive: (items) => items.forEach((item) => elements.add(item)),
+ *       operate: (item) => void elements.add(item),
+ *       elements,
  *     };
  *   },
  *   operation: (random) => `item ${Math.floor(random() * 100)}`,
@@ -95,17 +115,17 @@ export interface System<
   Operation,
   Node extends SystemNode<Message, Operation> = SystemNode<Message, Operation>,
 > {
-  /** Begins an incarnation of a node. */
+  /** Creates a node. Called on the first start and on every restart. */
   create(environment: SystemEnvironment<Message>): Node;
-  /** Draws an operation for some node, while there are faults. */
+  /** Generates a client operation from `random`. Called on each node's tick until faults end. */
   operation(random: Random): Operation;
-  /** New invariants for one run. */
+  /** Creates fresh invariants for one run. */
   invariants(): readonly Invariant<Node, Operation>[];
   /**
-   * Whether all nodes hold the same: demanded once all faults have ended and clients rest. Compare states:
-   * two answers may be equal by chance.
+   * Returns whether all nodes have the same state, which is required after faults and client
+   * operations have ended. Compare full states, because query results can match by coincidence.
    */
   converged(nodes: readonly Node[]): boolean;
-  /** @default JSON */
+  /** Message serialization. @default JSON */
   readonly codec?: MessageCodec<Message>;
 }

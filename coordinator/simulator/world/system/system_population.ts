@@ -1,6 +1,6 @@
 /**
- * The nodes of a {@linkcode System} in a world. Each tick of the world is an operation of a client,
- * so a failure shrinks to the few operations that it takes.
+ * The simulated nodes of a {@linkcode System}. Each tick is one client operation, so the shrinker
+ * removes unneeded operations by removing ticks.
  *
  * @module
  */
@@ -12,13 +12,13 @@ import type { Actor, Population } from "../population.ts";
 import type { Scenario } from "../scenario.ts";
 import type { MessageContent } from "../step.ts";
 import type { System, SystemNode } from "./system.ts";
-import { type LifecycleListener, SystemGeneration } from "./system_life.ts";
+import { type LifecycleListener, NodeInstance } from "./node_instance.ts";
 
 export interface SystemPopulationOptions<M, Operation, Node extends SystemNode<M, Operation>> {
   readonly system: System<M, Operation, Node>;
   readonly scenario: Pick<Scenario, "robots" | "seed" | "faultsMs">;
   readonly listener: LifecycleListener<Operation, Node>;
-  /** True time since the run began. */
+  /** Returns the virtual time since the start of the run, unaffected by clock faults. */
   readonly trueMs: () => number;
 }
 
@@ -31,9 +31,9 @@ export class SystemPopulation<
   readonly keys: Int32Array;
   readonly generations: Int32Array;
   readonly #options: SystemPopulationOptions<M, Operation, Node>;
-  readonly #generations: (SystemGeneration<M, Operation, Node> | undefined)[];
+  readonly #instances: (NodeInstance<M, Operation, Node> | undefined)[];
   readonly #disks: MemoryDisk[];
-  readonly #bornUs: Float64Array;
+  readonly #startedUs: Float64Array;
   #healed: boolean;
 
   constructor(options: SystemPopulationOptions<M, Operation, Node>) {
@@ -42,9 +42,9 @@ export class SystemPopulation<
     this.ids = Array.from({ length: robots }, (_, index) => robotName(index));
     this.keys = Int32Array.from(this.ids, (id) => hash32(id));
     this.generations = new Int32Array(robots);
-    this.#generations = this.ids.map(() => undefined);
+    this.#instances = this.ids.map(() => undefined);
     this.#disks = this.ids.map(() => new MemoryDisk());
-    this.#bornUs = new Float64Array(robots);
+    this.#startedUs = new Float64Array(robots);
     this.#healed = faultsMs === 0;
   }
 
@@ -52,31 +52,31 @@ export class SystemPopulation<
     return this.ids.length;
   }
 
-  /** Whether all faults have ended, and the clients with them. */
+  /** Whether faults and client operations have ended. */
   get healed(): boolean {
     return this.#healed;
   }
 
-  /** The nodes that run, by number. */
+  /** Nodes by index; `undefined` for a node that is down. */
   get nodes(): readonly (Node | undefined)[] {
-    return this.#generations.map((instance) => instance?.node);
+    return this.#instances.map((instance) => instance?.node);
   }
 
-  /** Whether every node runs and they agree. */
+  /** Whether all nodes are up and have the same state. */
   get converged(): boolean {
-    const living = this.nodes.filter((node) => node !== undefined);
-    return living.length === this.size && this.#options.system.converged(living);
+    const alive = this.nodes.filter((node) => node !== undefined);
+    return alive.length === this.size && this.#options.system.converged(alive);
   }
 
   robot(index: number): Actor<undefined, M> | undefined {
-    return this.#generations[index];
+    return this.#instances[index];
   }
 
   begin(index: number, nowUs: number): void {
     const { system, scenario, listener, trueMs } = this.#options;
     const generation = (this.generations[index]! += 1);
-    this.#bornUs[index] = nowUs;
-    this.#generations[index] = new SystemGeneration({
+    this.#startedUs[index] = nowUs;
+    this.#instances[index] = new NodeInstance({
       system,
       listener,
       index,
@@ -90,29 +90,29 @@ export class SystemPopulation<
   }
 
   end(index: number): void {
-    this.#generations[index] = undefined;
+    this.#instances[index] = undefined;
   }
 
   heal(): void {
     this.#healed = true;
   }
 
-  livedMs(index: number, nowUs: number): number {
-    return (nowUs - this.#bornUs[index]!) / 1000;
+  uptimeMs(index: number, nowUs: number): number {
+    return (nowUs - this.#startedUs[index]!) / 1000;
   }
 
-  /** What a client was promised may stand nowhere else. */
+  /** Disks are never wiped, because one may hold the only copy of an acknowledged write. */
   mayForget(): boolean {
     return false;
   }
 
   forget(): void {}
 
-  glance(): number {
+  prefetchEngine(): number {
     return 0;
   }
 
-  look(): number {
+  prefetchReplica(): number {
     return 0;
   }
 

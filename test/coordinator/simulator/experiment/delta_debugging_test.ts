@@ -2,15 +2,18 @@ import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 
 import {
-  minimal as trialsOf,
+  minimize as trialsOf,
   smallerNumbers,
 } from "../../../../coordinator/simulator/experiment/delta_debugging.ts";
-import { answered } from "../../../../coordinator/simulator/experiment/shrinking.ts";
+import { driveSync } from "../../../../coordinator/simulator/experiment/shrinking.ts";
 
-function minimal<T>(items: readonly T[], matters: (left: readonly T[]) => boolean): readonly T[] {
-  return answered(
+function minimizeSync<T>(
+  items: readonly T[],
+  stillFails: (left: readonly T[]) => boolean,
+): readonly T[] {
+  return driveSync(
     trialsOf(items, (left) => [left]),
-    matters,
+    stillFails,
   );
 }
 
@@ -25,37 +28,37 @@ function sum(items: readonly number[]): number {
   return items.reduce((total, item) => total + item, 0);
 }
 
-describe("minimal", () => {
-  test("finds exactly the items that are needed, in order", () => {
+describe("minimize", () => {
+  test("returns exactly the required items in their original order", () => {
     fc.assert(
       fc.property(subset, ({ all, needed }) => {
-        const left = minimal(all, (some) => needed.every((item) => some.includes(item)));
+        const left = minimizeSync(all, (some) => needed.every((item) => some.includes(item)));
         expect(left).toEqual(needed);
       }),
     );
   });
 
-  test("leaves nothing that could go by itself, whatever matters", () => {
+  test("returns a subset from which no single item can be removed", () => {
     fc.assert(
       fc.property(fc.array(fc.nat(9), { maxLength: 20 }), (items) => {
         fc.pre(sum(items) > 0);
-        const matters = (some: readonly number[]): boolean => sum(some) * 2 > sum(items);
-        const left = minimal(items, matters);
-        expect(matters(left)).toBe(true);
-        for (const i of left.keys()) expect(matters(left.toSpliced(i, 1))).toBe(false);
+        const stillFails = (some: readonly number[]): boolean => sum(some) * 2 > sum(items);
+        const left = minimizeSync(items, stillFails);
+        expect(stillFails(left)).toBe(true);
+        for (const i of left.keys()) expect(stillFails(left.toSpliced(i, 1))).toBe(false);
       }),
     );
   });
 
-  test("asks only some n log n times for one of a thousand", () => {
-    let asked = 0;
+  test("isolates one item out of 1,000 in fewer than 50 attempts", () => {
+    let attempts = 0;
     const items = Array.from({ length: 1000 }, (_, i) => i);
-    const left = minimal(items, (some) => {
-      asked += 1;
+    const left = minimizeSync(items, (some) => {
+      attempts += 1;
       return some.includes(617);
     });
     expect(left).toEqual([617]);
-    expect(asked).toBeLessThan(50);
+    expect(attempts).toBeLessThan(50);
   });
 });
 
@@ -65,6 +68,6 @@ test.for([
   [3, 1, [1, 2]],
   [10, 1, [1, 2, 3, 5, 9]],
   [10, 0, [0, 1, 2, 4, 8, 9]],
-] as const)("instead of %i, at least %i, it tries %j", ([value, min, expected]) => {
+] as const)("smallerNumbers(%i, %i) returns %j", ([value, min, expected]) => {
   expect(smallerNumbers(value, min)).toEqual(expected);
 });

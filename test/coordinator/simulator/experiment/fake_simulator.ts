@@ -1,5 +1,5 @@
 /**
- * A simulator that does what a test wants: as a module of its own, because worker threads load it.
+ * A scriptable fake simulator. It is a separate module so that worker threads can load it.
  *
  * @module
  */
@@ -12,18 +12,23 @@ import { hash32 } from "../../../../robots/engine/random.ts";
 
 export const FAKE_SIMULATOR = new URL("fake_simulator.ts", import.meta.url);
 
-/** What the plan's seed says, as JSON: the only field that nobody else looks at. */
+/**
+ * Behavior of the fake, passed as JSON in `plan.seed` because no other code interprets that field.
+ */
 export interface Script {
-  /** Seeds that fail, with at least `failingRobots`. A seed `7~3` is 7 here. */
+  /**
+   * Seeds that fail if the scenario has at least `failingRobots` robots. A derived seed such as
+   * `7~3` counts as 7.
+   */
   readonly failing?: readonly number[];
   readonly failingRobots?: number;
-  /** The thread ends without a word. */
+  /** Seed at which the worker thread exits without responding. */
   readonly dieAt?: number;
-  /** It never ends. */
+  /** Seed at which the simulation hangs. */
   readonly stuckAt?: number;
-  /** It throws. */
+  /** Seed at which the simulation throws. */
   readonly throwAt?: number;
-  /** Keeps its thread busy for so long, each time. */
+  /** Time to busy-wait in every run. */
   readonly busyMs?: number;
 }
 
@@ -43,7 +48,7 @@ export function simulate(scenario: Scenario, options: SimulateOptions = {}): Sim
   } = scriptOf(scenario);
   const endMs = performance.now() + (seed === stuckAt ? Infinity : busyMs);
   while (performance.now() < endMs);
-  if (seed === throwAt) throw new RangeError("no such luck\nmore");
+  if (seed === throwAt) throw new RangeError("scripted failure\nmore");
   if (seed === dieAt && threadId > 0) process.exit(7);
   const fails = failing.includes(seed) && scenario.robots >= failingRobots;
   const hash = (hash32(JSON.stringify(scenario)) >>> 0).toString(16).padStart(8, "0");

@@ -33,8 +33,8 @@ function parseReplay(text: string) {
   return parse(text, SCENARIO_REPLAY);
 }
 
-/** A file's content with one field, named by its path, set to another value or left out. */
-function changed(path: string, value: unknown): string {
+/** Returns a replay file with the field at `path` replaced, or removed if `value` is undefined. */
+function withField(path: string, value: unknown): string {
   const content = JSON.parse(textOf(SCENARIOS[1]!)) as Record<string, unknown>;
   const keys = path.split(".");
   const last = keys.pop()!;
@@ -44,7 +44,7 @@ function changed(path: string, value: unknown): string {
   return JSON.stringify(content);
 }
 
-test("a failure comes back as it was written", () => {
+test("round-trips a failure through a replay file", () => {
   for (const scenario of SCENARIOS) {
     expect(parseReplay(textOf(scenario))).toMatchObject({
       ok: true,
@@ -53,11 +53,11 @@ test("a failure comes back as it was written", () => {
   }
 });
 
-test("ticks left out take a line each", () => {
+test("writes each skipped tick on its own line", () => {
   expect(textOf(SCENARIOS[1]!)).toContain('\n      {"robot":0,"tick":3}\n');
 });
 
-test("writing makes the last folder of the path, and no more", async () => {
+test("writeReplay creates the parent directory but not its ancestors", async () => {
   const directory = tempDirectory();
   const path = join(directory, "runs", "sim.json");
   await writeReplay(path, "text");
@@ -67,39 +67,36 @@ test("writing makes the last folder of the path, and no more", async () => {
   );
 });
 
-test("files of the first version are read, too", () => {
-  const violation = VIOLATION;
-  const scenario = DEFAULT_SCENARIO;
-  const old = { version: 1, hearsay: "0.1.0", scenario, violation, traceHash: TRACE };
-  expect(parseReplay(JSON.stringify(old))).toMatchObject({
-    replay: { scenario, violation, trace: TRACE, hearsay: "0.1.0" },
-  });
-  expect(parseReplay(JSON.stringify({ version: 1, plan: {}, script: {} }))).toEqual({
-    ok: false,
-    problem: "it is one for hearsay test --replay",
-  });
+test("rejects version 1 replay files of either kind", () => {
+  const scenarioFields = { scenario: DEFAULT_SCENARIO, violation: VIOLATION, traceHash: TRACE };
+  for (const fields of [scenarioFields, { plan: {}, script: {} }]) {
+    expect(parseReplay(JSON.stringify({ version: 1, hearsay: "0.1.0", ...fields }))).toEqual({
+      ok: false,
+      problem: "version 1 replay files are no longer supported; rerun the seed to create a new one",
+    });
+  }
 });
 
 test.for([
-  ["version", 3, "version must be 2, the form that this program knows: got 3"],
-  ["trace", "xyz", 'trace must be 16 hexadecimal digits: got "xyz"'],
-  ["violation", undefined, "violation must be an object: got nothing"],
-  ["more", 1, 'it must not have the field "more"'],
-  ["scenario.robots", 0, "scenario.robots must be a whole number from 1 to 10000000: got 0"],
-  ["scenario.copies", 11, "scenario.copies must be at most as many as robots: got 11"],
-  ["scenario.exchange", "pul", 'scenario.exchange must be one of push-pull, pull, push: got "pul"'],
-  ["scenario.seed", 7, "scenario.seed must be a text: got 7"],
-  ["scenario.latencyMs", 0, /^scenario.latencyMs must be a number from 0.001 to \d+: got 0$/],
-  ["scenario.synchronous", "no", 'scenario.synchronous must be true or false: got "no"'],
-  ["scenario.skippedTicks.0.robot", -1, /^scenario.skippedTicks\[0\].robot must be a whole number/],
-  ["scenario.plan", 7, "scenario.plan must be an object with rules: got 7"],
+  ["version", 3, "version must be 2, got 3"],
+  ["trace", "xyz", 'trace must be 16 hexadecimal digits, got "xyz"'],
+  ["violation", undefined, "violation must be an object, got nothing"],
+  ["more", 1, 'the file must not have the field "more"'],
+  ["scenario.robots", 0, "scenario.robots must be an integer from 1 to 10000000, got 0"],
+  ["scenario.copies", 11, "scenario.copies must be at most the number of robots, got 11"],
+  ["scenario.exchange", "pul", 'scenario.exchange must be one of push-pull, pull, push, got "pul"'],
+  ["scenario.seed", 7, "scenario.seed must be a string, got 7"],
+  ["scenario.latencyMs", 0, /^scenario.latencyMs must be a number from 0.001 to \d+, got 0$/],
+  ["scenario.synchronous", "no", 'scenario.synchronous must be true or false, got "no"'],
+  ["scenario.skippedTicks.0.robot", -1, /^scenario.skippedTicks\[0\].robot must be an integer/],
+  ["scenario.plan", 7, "scenario.plan must be an object with rules, got 7"],
   [
     "scenario.plan.rules",
     [{ kind: "boom" }],
     /^scenario.plan.rules\[0\].kind must be one of loss, /,
   ],
-] as const)("a file with another %s is refused in one line", ([path, value, problem]) => {
-  const parsed = parseReplay(changed(path, value));
+] as const)("rejects an invalid %s field with a one-line error", ([path, value, problem]) => {
+  const parsed = parseReplay(withField(path, value));
   expect(parsed).toEqual({
     ok: false,
     problem: typeof problem === "string" ? problem : expect.stringMatching(problem),
@@ -108,9 +105,9 @@ test.for([
 });
 
 test.for([
-  ["", /^it is not JSON: /],
-  ["[1]", /^it must be an object: got \[1\]$/],
-  ["null", /^it must be an object: got null$/],
-] as const)('"%s" is none', ([text, problem]) => {
+  ["", /^invalid JSON: /],
+  ["[1]", /^the file must be an object, got \[1\]$/],
+  ["null", /^the file must be an object, got null$/],
+] as const)('rejects "%s", which is not a JSON object', ([text, problem]) => {
   expect(parseReplay(text)).toEqual({ ok: false, problem: expect.stringMatching(problem) });
 });

@@ -1,6 +1,4 @@
-/**
- * Goal: the player is told what became of every message and every robot of a simulated run.
- */
+/** Tests that the recording of a simulated run includes every message outcome and robot outage. */
 import { expect, it } from "vitest";
 
 import { factsOf } from "../../../../coordinator/ui/recording/run_facts.ts";
@@ -13,7 +11,7 @@ import { simulate } from "../../../../coordinator/simulator/world/simulate.ts";
 import type { SimulationStep } from "../../../../coordinator/simulator/world/step.ts";
 import { Run } from "../../../../coordinator/ui/web/client/run.ts";
 
-it("counts as the simulator does, whatever goes wrong", () => {
+it("records the same message and outage counts as the simulator under mixed faults", () => {
   const scenario: Scenario = {
     ...DEFAULT_SCENARIO,
     inboxMax: 1,
@@ -33,9 +31,9 @@ it("counts as the simulator does, whatever goes wrong", () => {
   };
   const steps = new Map<string, number>();
   const count = (name: string): number => steps.get(name) ?? 0;
-  const note = (step: SimulationStep): void => {
-    const isCut = step.kind === "lost" && step.rule === 4;
-    const name = isCut ? "cut" : step.kind;
+  const countStep = (step: SimulationStep): void => {
+    const isPartition = step.kind === "lost" && step.rule === 4;
+    const name = isPartition ? "cut" : step.kind;
     steps.set(name, count(name) + 1);
   };
   let run: Run | undefined;
@@ -43,24 +41,25 @@ it("counts as the simulator does, whatever goes wrong", () => {
   run = new Run(factsOf(scenario, 2000));
   const { messages, virtualMs } = simulate(scenario, {
     recorder: (step) => {
-      note(step);
+      countStep(step);
       recording.step(step);
     },
   });
   recording.end();
   run.messages.end(virtualMs / 1000);
-  const fates = Map.groupBy(run.messages.ways.listed(), ({ fate }) => fate);
-  const ended = (fate: Parameters<typeof fates.get>[0]): number => fates.get(fate)?.length ?? 0;
+  const byOutcome = Map.groupBy(run.messages.deliveries.list(), ({ outcome }) => outcome);
+  const countOf = (kind: Parameters<typeof byOutcome.get>[0]): number =>
+    byOutcome.get(kind)?.length ?? 0;
   expect(run.messages.sentS).toHaveLength(messages);
-  expect(ended("received")).toBe(count("received"));
-  expect(ended("loss")).toBe(count("lost"));
-  expect(ended("cut")).toBe(count("cut"));
-  expect(ended("refused")).toBe(count("refused") + count("rejected") + count("overflowed"));
-  for (const fate of ["received", "loss", "cut", "refused"] as const) {
-    expect(ended(fate)).toBeGreaterThan(0);
+  expect(countOf("received")).toBe(count("received"));
+  expect(countOf("loss")).toBe(count("lost"));
+  expect(countOf("cut")).toBe(count("cut"));
+  expect(countOf("refused")).toBe(count("refused") + count("rejected") + count("overflowed"));
+  for (const kind of ["received", "loss", "cut", "refused"] as const) {
+    expect(countOf(kind)).toBeGreaterThan(0);
   }
   const outages = Map.groupBy(run.robots.outages, ({ condition }) => condition);
-  expect(outages.get("down")).toHaveLength(count("life-ended"));
+  expect(outages.get("down")).toHaveLength(count("generation-ended"));
   expect(outages.get("paused")).toHaveLength(count("paused"));
   expect(run.robots.completeAt(virtualMs / 1000)).toBe(scenario.robots);
 });

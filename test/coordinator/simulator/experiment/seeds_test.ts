@@ -11,7 +11,7 @@ test.for([
   ["1..60000", 1, 60_000, 60_000],
   [" 0..0 ", 0, 0, 1],
   ["9007199254740990..9007199254740991", 9_007_199_254_740_990, 9_007_199_254_740_991, 2],
-] as const)("%s is a range with both ends", ([text, first, last, count]) => {
+] as const)("parses %s as an inclusive seed range", ([text, first, last, count]) => {
   const range = parseSeeds(text)!;
   expect(range).toEqual({ first, last });
   expect(countSeeds(range)).toBe(count);
@@ -30,6 +30,6 @@ test.for([
   "1..9007199254740992",
   "1e3",
   "1..2..3",
-])('"%s" is none', (text) => {
+])('rejects the invalid seed range "%s"', (text) => {
   expect(parseSeeds(text)).toBeUndefined();
 });

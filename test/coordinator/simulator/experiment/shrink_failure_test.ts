@@ -1,10 +1,8 @@
-/**
- * Goal: what is shrunk fails for the same reason as what it came from.
- */
+/** Tests that a shrunk scenario fails for the same reason as the original. */
 import { describe, expect, test } from "vitest";
 
 import { shrink } from "../../../../coordinator/simulator/experiment/shrink.ts";
-import { answered } from "../../../../coordinator/simulator/experiment/shrinking.ts";
+import { driveSync } from "../../../../coordinator/simulator/experiment/shrinking.ts";
 import {
   NO_EXCEPTION,
   type Simulate,
@@ -20,8 +18,8 @@ import { simulate } from "./fake_simulator.ts";
 
 const SCENARIO: Scenario = { ...DEFAULT_SCENARIO, faultsMs: 1000, convergenceRoundsMax: 50 };
 
-/** When a run that never comes to rest is over. */
-function patienceMs({ faultsMs, convergenceRoundsMax, gossipMs }: Scenario): number {
+/** Returns the time at which a run that never converges is stopped. */
+function deadlineMs({ faultsMs, convergenceRoundsMax, gossipMs }: Scenario): number {
   return faultsMs + Math.max(1, convergenceRoundsMax) * gossipMs;
 }
 
@@ -29,60 +27,60 @@ function violations(...checkers: string[]): Violation[] {
   return checkers.map((checker) => ({ checker, atMs: 700, robot: 0, what: "bad" }));
 }
 
-function shrunk(run: Simulate) {
-  return answered(shrink(SCENARIO), (scenario) => trial(scenario, run));
+function shrinkWith(run: Simulate) {
+  return driveSync(shrink(SCENARIO), (scenario) => trial(scenario, run));
 }
 
-/** A simulator. */
+/** Identity function that types an inline simulator. */
 function simulator(run: Simulate): Simulate {
   return run;
 }
 
-function outcomeOf(scenario: Scenario, changed: Partial<SimulationOutcome>): SimulationOutcome {
-  return { ...simulate(scenario), virtualMs: 700, violations: [], ...changed };
+function outcomeOf(scenario: Scenario, overrides: Partial<SimulationOutcome>): SimulationOutcome {
+  return { ...simulate(scenario), virtualMs: 700, violations: [], ...overrides };
 }
 
-describe("a violation while the run goes on", () => {
-  test("stays one of the same checker, though others object first in smaller worlds", () => {
+describe("shrinking a safety violation", () => {
+  test("keeps the original checker failing even if other checkers fail first in smaller scenarios", () => {
     const run = simulator((scenario) => {
       const checkers = scenario.robots > 3 ? ["a"] : scenario.robots > 2 ? ["b", "a"] : ["b"];
       return outcomeOf(scenario, { violations: violations(...checkers) });
     });
-    const { scenario, violation } = shrunk(run)!;
+    const { scenario, violation } = shrinkWith(run)!;
     expect(scenario.robots).toBe(3);
     expect(violation.checker).toBe("a");
   });
 
-  test("ends soon after, but never becomes one about what is missing at the end", () => {
+  test("truncates the run without turning the failure into a timeout", () => {
     const run = simulator((scenario) => {
       const inTime = scenario.words > 8;
       return outcomeOf(scenario, {
-        virtualMs: inTime ? 700 : patienceMs(scenario),
+        virtualMs: inTime ? 700 : deadlineMs(scenario),
         violations: violations("a"),
       });
     });
-    const { scenario } = shrunk(run)!;
+    const { scenario } = shrinkWith(run)!;
     expect(scenario).toMatchObject({ words: 9, robots: 1, convergenceRoundsMax: 0 });
   });
 });
 
-test("a violation about what is missing at the end keeps all the time there was", () => {
+test("keeps the convergence deadline when shrinking a liveness violation", () => {
   const run = simulator((scenario) =>
     outcomeOf(scenario, {
-      virtualMs: patienceMs(scenario),
+      virtualMs: deadlineMs(scenario),
       violations: scenario.robots > 1 ? violations("convergence") : [],
     }),
   );
-  const { scenario } = shrunk(run)!;
+  const { scenario } = shrinkWith(run)!;
   expect(scenario).toMatchObject({ robots: 2, words: 1, convergenceRoundsMax: 50 });
 });
 
-test("an exception is shrunk, too", () => {
+test("shrinks a scenario that throws an exception", () => {
   const run = simulator((scenario) => {
     if (scenario.words > 2) throw new TypeError("no");
     return outcomeOf(scenario, {});
   });
-  const { scenario, violation } = shrunk(run)!;
+  const { scenario, violation } = shrinkWith(run)!;
   expect(scenario).toMatchObject({ words: 3, robots: 1 });
   expect(violation).toMatchObject({
     checker: NO_EXCEPTION,
@@ -90,7 +88,7 @@ test("an exception is shrunk, too", () => {
   });
 });
 
-test("makes nothing of a scenario that passes", () => {
+test("returns undefined for a passing scenario", () => {
   const run = simulator((scenario) => outcomeOf(scenario, {}));
-  expect(shrunk(run)).toBeUndefined();
+  expect(shrinkWith(run)).toBeUndefined();
 });

@@ -1,6 +1,5 @@
 /**
- * Goal: whatever made a scenario fail is all that is left of it, found in few attempts, and always
- * the same.
+ * Tests that shrinking keeps only the cause of a failure, needs few attempts and is deterministic.
  */
 import { describe, expect, test } from "vitest";
 
@@ -9,7 +8,7 @@ import {
   type ShrunkScenario,
 } from "../../../../coordinator/simulator/experiment/shrink.ts";
 import {
-  answered,
+  driveSync,
   type ShrinkOptions,
 } from "../../../../coordinator/simulator/experiment/shrinking.ts";
 import { scenarioSchema } from "../../../../coordinator/simulator/experiment/scenario_schema.ts";
@@ -47,19 +46,19 @@ const BIG: Scenario = {
   convergenceRoundsMax: 80,
 };
 
-/** The violation of a scenario, if it fails. */
+/** Returns a scenario's violation, or `undefined` if it passes. */
 type Fails = (scenario: Scenario) => Violation | undefined;
 
 function violation(atMs = 444.4): Violation {
   return { checker: "fake", atMs, robot: 0, what: "bad" };
 }
 
-/** Fails while `condition` holds. */
-function whenever(condition: (scenario: Scenario) => boolean): Fails {
+/** Fails every scenario that satisfies `condition`. */
+function failsWhen(condition: (scenario: Scenario) => boolean): Fails {
   return (scenario) => (condition(scenario) ? violation() : undefined);
 }
 
-/** Fails some time after healing. */
+/** Fails 444 ms after faults end. */
 const failsLate: Fails = ({ faultsMs, convergenceRoundsMax, gossipMs }) =>
   faultsMs === 1000 && 1000 + convergenceRoundsMax * gossipMs > 1444 ? violation(1444) : undefined;
 
@@ -72,20 +71,20 @@ function shrink(
   fails: Fails,
   { mayEndEarly = false, ...limits }: Options = {},
 ): ShrunkScenario | undefined {
-  return answered(shrinkScenario(from, limits), (scenario) => {
+  return driveSync(shrinkScenario(from, limits), (scenario) => {
     const found = fails(scenario);
     const virtualMs = mayEndEarly ? -1 : Infinity;
     return { ...simulate(scenario), virtualMs, violations: found === undefined ? [] : [found] };
   });
 }
 
-function shrunk(fails: Fails, options: Options = {}, from = BIG): ShrunkScenario {
+function shrinkBig(fails: Fails, options: Options = {}, from = BIG): ShrunkScenario {
   return shrink(from, fails, options)!;
 }
 
-describe("what is left", () => {
-  test("is next to nothing when nothing is needed", () => {
-    const { scenario, attempts } = shrunk(whenever(() => true));
+describe("shrink", () => {
+  test("returns the smallest scenario if every candidate fails", () => {
+    const { scenario, attempts } = shrinkBig(failsWhen(() => true));
     expect(scenario).toEqual({
       ...DEFAULT_SCENARIO,
       seed: "7",
@@ -98,15 +97,15 @@ describe("what is left", () => {
     expect(attempts).toBeLessThan(30);
   });
 
-  test("is the scenario itself when all of it is needed", () => {
+  test("returns the original scenario if no smaller candidate fails", () => {
     const text = JSON.stringify(BIG);
-    const { scenario } = shrunk(whenever((each) => JSON.stringify(each) === text));
+    const { scenario } = shrinkBig(failsWhen((each) => JSON.stringify(each) === text));
     expect(scenario).toEqual(BIG);
   });
 
-  test("has as many robots, words, copies and peers as are needed", () => {
-    const { scenario } = shrunk(
-      whenever(
+  test("reduces robots, words, copies and fanout to the smallest failing values", () => {
+    const { scenario } = shrinkBig(
+      failsWhen(
         ({ robots, words, copies, fanout }) => robots > 3 && words > 10 && copies > 1 && fanout > 1,
       ),
     );
@@ -115,9 +114,9 @@ describe("what is left", () => {
     expect(scenario.faultsMs).toBe(0);
   });
 
-  test("has the rules that are needed, without fields that are not, and only for robots there are", () => {
-    const { scenario } = shrunk(
-      whenever(({ plan: { rules } }) => {
+  test("removes unneeded rules, rule fields and robot names", () => {
+    const { scenario } = shrinkBig(
+      failsWhen(({ plan: { rules } }) => {
         const loss = rules.find((rule) => rule.kind === "loss");
         const duplicate = rules.find((rule) => rule.kind === "duplicate");
         return loss?.from?.includes("r2") === true && duplicate !== undefined;
@@ -130,9 +129,9 @@ describe("what is left", () => {
     ]);
   });
 
-  test("has the shortest window around the moment that matters", () => {
-    const { scenario } = shrunk(
-      whenever(({ plan: { rules }, faultsMs }) =>
+  test("narrows a rule's window to the interval that triggers the failure", () => {
+    const { scenario } = shrinkBig(
+      failsWhen(({ plan: { rules }, faultsMs }) =>
         rules.some(
           ({ afterMs = 0, untilMs = faultsMs }) =>
             afterMs <= 437 && untilMs > 441 && faultsMs > 441,
@@ -145,13 +144,13 @@ describe("what is left", () => {
     expect(scenario.faultsMs).toBe(500);
   });
 
-  test("has only the ticks that matter", () => {
+  test("skips all ticks except those needed for the failure", () => {
     const needed = [
       { robot: 0, tick: 3 },
       { robot: 2, tick: 7 },
     ];
-    const { scenario } = shrunk(
-      whenever(({ skippedTicks = [], robots, faultsMs }) => {
+    const { scenario } = shrinkBig(
+      failsWhen(({ skippedTicks = [], robots, faultsMs }) => {
         const skips = (each: { robot: number; tick: number }): boolean =>
           skippedTicks.some(({ robot, tick }) => robot === each.robot && tick === each.tick);
         return robots > 2 && faultsMs >= 800 && !needed.some(skips);
@@ -163,12 +162,12 @@ describe("what is left", () => {
     expect(scenario.skippedTicks).not.toContainEqual(needed[1]);
   });
 
-  test("is always a scenario that a replay file may hold, on the way there, too", () => {
+  test("generates only candidates that satisfy the scenario schema", () => {
     const bad: Scenario[] = [];
     for (let seed = 1; seed <= 20; seed++) {
       const from = swarmScenario(DEFAULT_SCENARIO, String(seed), ["copies"]);
-      // Something arbitrary, but the same each time.
-      const fails = whenever((each) => {
+      // An arbitrary but deterministic failure condition.
+      const fails = failsWhen((each) => {
         if (!scenarioSchema.safeParse(each).success) bad.push(each);
         return (JSON.stringify(each.plan).length + each.words) % 3 !== 0;
       });
@@ -178,34 +177,34 @@ describe("what is left", () => {
   });
 });
 
-describe("ending early", () => {
-  test("cuts what comes after the violation", () => {
-    const fails = whenever(({ faultsMs }) => faultsMs >= 445);
-    const { scenario } = shrunk(fails, { mayEndEarly: true });
+describe("run truncation", () => {
+  test("ends the run just after the violation", () => {
+    const fails = failsWhen(({ faultsMs }) => faultsMs >= 445);
+    const { scenario } = shrinkBig(fails, { mayEndEarly: true });
     expect(scenario).toMatchObject({ faultsMs: 446, convergenceRoundsMax: 0 });
   });
 
-  test("keeps the time after healing that leads to the violation", () => {
-    const { scenario } = shrunk(failsLate, { mayEndEarly: true });
+  test("keeps enough rounds to reach a violation that occurs after faults end", () => {
+    const { scenario } = shrinkBig(failsLate, { mayEndEarly: true });
     expect(scenario).toMatchObject({ faultsMs: 1000, convergenceRoundsMax: 5 });
   });
 
-  test("is not for what a run has not come to", () => {
-    const { scenario } = shrunk(whenever(() => true));
+  test("does not shorten the deadline of a run that timed out", () => {
+    const { scenario } = shrinkBig(failsWhen(() => true));
     expect(scenario.convergenceRoundsMax).toBe(BIG.convergenceRoundsMax);
   });
 });
 
-test("tries other seeds when a smaller world does not fail with its own", () => {
-  const { scenario } = shrunk(
-    whenever(({ seed, robots }) => robots === 10 || (seed === "7~3" && robots > 1)),
+test("tries derived seeds if a smaller scenario passes with the original seed", () => {
+  const { scenario } = shrinkBig(
+    failsWhen(({ seed, robots }) => robots === 10 || (seed === "7~3" && robots > 1)),
   );
   expect(scenario).toMatchObject({ seed: "7~3", robots: 2, words: 1 });
 });
 
-test("goes as far as it fails, and is nothing for what does not", () => {
-  const fails = whenever(({ robots }) => robots >= 5);
-  expect(shrunk(fails).scenario.robots).toBe(5);
+test("stops at the smallest failing size and returns undefined for a passing scenario", () => {
+  const fails = failsWhen(({ robots }) => robots >= 5);
+  expect(shrinkBig(fails).scenario.robots).toBe(5);
   expect(shrink(BIG, () => undefined)).toBeUndefined();
 });
 
@@ -215,22 +214,22 @@ test("is deterministic, bounded, and never runs the same scenario twice", () => 
     seen.push(JSON.stringify(scenario));
     return scenario.robots > 2 && JSON.stringify(scenario).length % 4 > 0 ? violation() : undefined;
   };
-  const first = shrunk(fails);
+  const first = shrinkBig(fails);
   const count = seen.length;
   expect(new Set(seen).size).toBe(count);
   expect(first.attempts).toBe(count - 1);
-  expect(shrunk(fails)).toEqual(first);
+  expect(shrinkBig(fails)).toEqual(first);
   expect(seen.slice(count)).toEqual(seen.slice(0, count));
-  expect(shrunk(fails, { attemptsMax: 10 }).attempts).toBe(10);
+  expect(shrinkBig(fails, { attemptsMax: 10 }).attempts).toBe(10);
 });
 
-test("stops with what it has when it is late, and tells of each step", () => {
-  const told: ShrunkScenario[] = [];
-  const result = shrunk(
-    whenever(() => true),
-    { isLate: () => told.length === 2, onSmaller: (smaller) => told.push(smaller) },
+test("reports each reduction and returns the best result so far when stopped", () => {
+  const reductions: ShrunkScenario[] = [];
+  const result = shrinkBig(
+    failsWhen(() => true),
+    { shouldStop: () => reductions.length === 2, onSmaller: (smaller) => reductions.push(smaller) },
   );
-  expect(told).toHaveLength(2);
-  expect(told.at(-1)!.scenario).toEqual(result.scenario);
+  expect(reductions).toHaveLength(2);
+  expect(reductions.at(-1)!.scenario).toEqual(result.scenario);
   expect(result.scenario).not.toEqual(BIG);
 });

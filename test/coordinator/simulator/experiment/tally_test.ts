@@ -31,7 +31,7 @@ const PLAN: Scenario["plan"] = {
   ],
 };
 
-test("of one run has its own trace", () => {
+test("a single-run tally reports that run's trace hash", () => {
   expect(tallyOf([7]).traceHash).toBe(simulate(scenarioOf(7)).traceHash);
   expect(tallyOf([]).traceHash).toBe("0".repeat(16));
   const merged = new Tally();
@@ -40,9 +40,9 @@ test("of one run has its own trace", () => {
   expect(merged.traceHash).toBe(tallyOf([7]).traceHash);
 });
 
-describe("adding tallies", () => {
-  test("says the same however runs are grouped and wherever they were counted", () => {
-    const whole = tallyOf(SEEDS, PLAN);
+describe("Tally.merge", () => {
+  test("gives the same totals regardless of how runs are grouped", () => {
+    const combined = tallyOf(SEEDS, PLAN);
     const parts = new Tally();
     for (const [from, to] of [
       [0, 7],
@@ -52,12 +52,12 @@ describe("adding tallies", () => {
     ] as const) {
       parts.merge(structuredClone(tallyOf(SEEDS.slice(from, to), PLAN).toData()));
     }
-    expect(parts.toData()).toEqual(whole.toData());
-    expect(parts.traceHash).toBe(whole.traceHash);
-    expect(parts.rounds).toEqual(whole.rounds);
+    expect(parts.toData()).toEqual(combined.toData());
+    expect(parts.traceHash).toBe(combined.traceHash);
+    expect(parts.rounds).toEqual(combined.rounds);
   });
 
-  test("has a hash that does not depend on order, but on every seed and every trace", () => {
+  test("produces a hash that depends on every seed and trace but not on their order", () => {
     const hash = tallyOf([1, 2, 3]).traceHash;
     expect(hash).toMatch(/^[0-9a-f]{16}$/);
     expect(tallyOf([3, 1, 2]).traceHash).toBe(hash);
@@ -72,7 +72,7 @@ describe("adding tallies", () => {
   });
 });
 
-test("adds up what runs had", () => {
+test("sums the counters of all runs", () => {
   const { runs, events, messages, payloads, generations, done, earlyDone } = tallyOf([1, 2, 3]);
   expect({ runs, events, messages, payloads, generations, done, earlyDone }).toEqual({
     runs: 3,
@@ -85,7 +85,7 @@ test("adds up what runs had", () => {
   });
 });
 
-test("counts rules by kind and by their place", () => {
+test("counts rule firings by kind and by index", () => {
   const { rules, firedByIndex } = tallyOf([1, 2, 3, 4], PLAN);
   expect(Object.fromEntries(rules)).toEqual({
     loss: { runs: 4, fired: 4 },
@@ -94,7 +94,7 @@ test("counts rules by kind and by their place", () => {
   expect(firedByIndex).toEqual([4, 0, 0]);
 });
 
-test("has the median, the 99th percentile and the maximum of rounds", () => {
+test("computes the median, p99 and maximum rounds to convergence", () => {
   const tally = new Tally();
   const outcome = simulate(scenarioOf(1));
   const add = (rounds: number | undefined): void =>
@@ -106,7 +106,7 @@ test("has the median, the 99th percentile and the maximum of rounds", () => {
   expect(tally.unconverged).toBe(1);
 });
 
-test("keeps the first violations and counts all", () => {
+test("stores only the first violations but counts all failures", () => {
   const tally = tallyOf(SEEDS, PLAN);
   expect(tally.failures).toBe(50);
   expect(tally.found).toHaveLength(VIOLATIONS_KEPT_MAX);

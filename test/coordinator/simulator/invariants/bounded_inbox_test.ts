@@ -1,17 +1,17 @@
 /**
- * The checker of inboxes.
+ * Tests the `bounded_inbox` checker.
  *
  * @module
  */
 import { expect, test } from "vitest";
 import { BoundedInbox } from "../../../../coordinator/simulator/invariants/bounded_inbox.ts";
-import { linesOf, truth } from "./stage.ts";
+import { violationMessages, truth } from "./fixtures.ts";
 
-test("is content with a full inbox and objects to one message more", () => {
+test("accepts a full inbox and reports one that exceeds its capacity", () => {
   const checker = new BoundedInbox(truth({ inboxMax: 4 }));
   checker.queued(1, 1, 5);
   checker.queued(1, 4, 6);
-  expect(linesOf(checker)).toEqual([]);
+  expect(violationMessages(checker)).toEqual([]);
   checker.queued(1, 5, 7);
   checker.queued(2, 6, 8);
   expect(checker.violations).toEqual([
@@ -19,7 +19,7 @@ test("is content with a full inbox and objects to one message more", () => {
       checker: "bounded_inbox",
       atMs: 7,
       robot: 1,
-      what: "at most 4 messages may wait for r2: 5 do",
+      what: "r2's inbox must hold at most 4 messages, got 5",
     },
   ]);
 });

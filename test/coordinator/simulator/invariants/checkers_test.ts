@@ -1,102 +1,103 @@
 /**
- * All checkers together, with real robots: they let a sound run pass and see a broken one.
+ * Tests all checkers together against real robots: correct runs pass and broken runs fail.
  *
  * @module
  */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { secretCheckers } from "../../../../coordinator/simulator/invariants/checkers.ts";
-import { Watch } from "../../../../coordinator/simulator/invariants/watch.ts";
+import { CheckerSet } from "../../../../coordinator/simulator/invariants/checker_set.ts";
 import { seededRandom } from "../../../../robots/engine/random.ts";
 import { EXCHANGES } from "../../../../robots/engine/robot.ts";
-import { entriesOf, linesOf, said, wordAt } from "./stage.ts";
-import { Troupe, type TroupeOptions } from "./troupe.ts";
+import { entriesOf, violationMessages, messageFrom, wordAt } from "./fixtures.ts";
+import { TestCluster, type TestClusterOptions } from "./test_cluster.ts";
 
 const GOSSIP_MS = 10;
 
-/** The indexes of so many words. */
 function indexes(count: number): number[] {
   return Array.from({ length: count }, (_, index) => index);
 }
 
-/** Three shares that are the whole together, some words twice; and perhaps a fourth that is the whole. */
-function shares(words: number, whole = false): number[][] {
+/**
+ * Returns three overlapping shares that cover the secret, optionally followed by a complete share.
+ */
+function shares(words: number, withComplete = false): number[][] {
   const three = [0, 1, 2].map((robot) =>
     indexes(words).filter((word) => word % 3 === robot || word % 5 === robot),
   );
-  return whole ? [...three, indexes(words)] : three;
+  return withComplete ? [...three, indexes(words)] : three;
 }
 
-function cast(count: number, of: number[][]) {
+function createLayout(count: number, of: number[][]) {
   return { words: indexes(count).map(wordAt), shares: of };
 }
 
-/** Words, and who has which: in one block of a bitset, in several, and different in the last only. */
-const CASTS = [
-  cast(12, shares(12)),
-  cast(12, shares(12, true)),
-  cast(100, shares(100)),
-  cast(100, shares(100, true)),
-  cast(
+/** Share layouts that span one bitset block, span several, or differ only in the last block. */
+const LAYOUTS = [
+  createLayout(12, shares(12)),
+  createLayout(12, shares(12, true)),
+  createLayout(100, shares(100)),
+  createLayout(100, shares(100, true)),
+  createLayout(
     100,
     [70, 80, 99].map((missing) => indexes(100).filter((word) => word !== missing)),
   ),
 ];
 
-/** Three robots that know the whole together, watched by everybody. */
-function begun(options: Partial<TroupeOptions> = {}) {
-  const troupe = new Troupe({ ...CASTS[0]!, ...options });
-  const { all, honesty } = secretCheckers(troupe.truth);
-  const watch = new Watch(all);
-  troupe.begin([watch], seededRandom("7"));
-  /** Each robot ticks once and everything arrives. */
+/** Starts a cluster (three robots by default) with all checkers attached. */
+function setup(options: Partial<TestClusterOptions> = {}) {
+  const cluster = new TestCluster({ ...LAYOUTS[0]!, ...options });
+  const { all, honesty } = secretCheckers(cluster.truth);
+  const checkers = new CheckerSet(all);
+  cluster.startAll([checkers], seededRandom("7"));
+  /** Ticks every robot once and delivers all messages. */
   const round = () => {
-    troupe.nowMs += GOSSIP_MS;
-    for (const { index } of troupe.players) troupe.tick(index);
-    troupe.settle();
+    cluster.nowMs += GOSSIP_MS;
+    for (const { index } of cluster.members) cluster.tick(index);
+    cluster.settle();
   };
   const rounds = (count: number) => {
     for (let i = 0; i < count; i++) round();
   };
-  return { troupe, watch, honesty, rounds };
+  return { cluster, checkers, honesty, rounds };
 }
 
-/** The robot that is first has won and writes what it reads. */
-function write({ troupe, watch }: ReturnType<typeof begun>) {
-  const winner = troupe.players[0]!;
-  watch.claimed(winner, "won", troupe.nowMs);
-  watch.wrote(winner, winner.replica.read(), troupe.nowMs);
+/** Makes the first robot win and write its result. */
+function write({ cluster, checkers }: ReturnType<typeof setup>) {
+  const winner = cluster.members[0]!;
+  checkers.claimed(winner, "won", cluster.nowMs);
+  checkers.wrote(winner, winner.replica.read(), cluster.nowMs);
 }
 
-test("nobody objects to a run with deaths, a lost share and a channel that forgets", () => {
-  const run = begun();
-  const { troupe, watch, honesty, rounds } = run;
-  const [a, b, c] = troupe.players;
+test("reports no violation for a run with crashes, a rejected message and a lost winner key", () => {
+  const run = setup();
+  const { cluster, checkers, honesty, rounds } = run;
+  const [a, b, c] = cluster.members;
   rounds(2);
-  troupe.die(1);
+  cluster.crash(1);
   rounds(0);
-  troupe.live(1);
-  watch.refused(b!, troupe.nowMs);
+  cluster.start(1);
+  checkers.refused(b!, cluster.nowMs);
   rounds(20);
   write(run);
-  watch.claimed(b!, "lost", troupe.nowMs);
-  watch.storeForgot(troupe.nowMs);
-  watch.claimed(a!, "won", troupe.nowMs);
-  troupe.die(0);
-  troupe.live(0);
-  watch.healed(troupe.nowMs);
+  checkers.claimed(b!, "lost", cluster.nowMs);
+  checkers.storeForgot(cluster.nowMs);
+  checkers.claimed(a!, "won", cluster.nowMs);
+  cluster.crash(0);
+  cluster.start(0);
+  checkers.healed(cluster.nowMs);
   rounds(20);
-  watch.claimed(a!, "resumed", troupe.nowMs);
-  watch.claimed(c!, "lost", troupe.nowMs);
-  watch.wrote(a!, a!.replica.read(), troupe.nowMs);
-  watch.ended(troupe.players, troupe.nowMs);
-  expect(watch.violations).toEqual([]);
-  expect(watch.failed).toBe(false);
+  checkers.claimed(a!, "resumed", cluster.nowMs);
+  checkers.claimed(c!, "lost", cluster.nowMs);
+  checkers.wrote(a!, a!.replica.read(), cluster.nowMs);
+  checkers.ended(cluster.members, cluster.nowMs);
+  expect(checkers.violations).toEqual([]);
+  expect(checkers.failed).toBe(false);
   expect(honesty).toMatchObject({ doneCount: 4 });
 });
 
-test("nobody objects to real robots, whatever happens to them", () => {
-  // Deaths and clocks that jump are rare, so that robots come to be done.
+test("reports no violation for real robots under random faults", () => {
+  // Keep crashes and clock jumps rare, so that robots can finish.
   const anyKind = fc.oneof(
     { weight: 40, arbitrary: fc.nat(8) },
     { weight: 1, arbitrary: fc.constantFrom(9, 10, 11) },
@@ -105,62 +106,67 @@ test("nobody objects to real robots, whatever happens to them", () => {
     exchange: fc.constantFrom(...EXCHANGES),
     fanout: fc.integer({ min: 1, max: 3 }),
     quietMs: fc.nat(200),
-    players: fc.constantFrom(...CASTS),
-    acts: fc.array(fc.record({ kind: anyKind, which: fc.nat(99) }), {
+    layout: fc.constantFrom(...LAYOUTS),
+    actions: fc.array(fc.record({ kind: anyKind, which: fc.nat(99) }), {
       size: "max",
       maxLength: 400,
     }),
   });
   let done = 0;
   fc.assert(
-    fc.property(anyRun, ({ acts, players, ...options }) => {
-      const { troupe, watch, honesty } = begun({ ...players, ...options });
-      for (const { kind, which } of acts) troupe.act(kind, which);
-      expect(watch.violations).toEqual([]);
+    fc.property(anyRun, ({ actions, layout, ...options }) => {
+      const { cluster, checkers, honesty } = setup({ ...layout, ...options });
+      for (const { kind, which } of actions) cluster.act(kind, which);
+      expect(checkers.violations).toEqual([]);
       done += honesty.doneCount;
     }),
     { numRuns: 200 },
   );
-  // Otherwise nothing was seen of the quiet period.
+  // Ensure that the runs exercised the quiet period.
   expect(done).toBeGreaterThan(50);
 });
 
-/** What could go wrong in a run, and who has to see it. */
-const BREAKS: Record<string, (run: ReturnType<typeof begun>) => void> = {
-  monotone: ({ troupe }) => {
-    troupe.players[1]!.replica.merge(entriesOf(0), said(0));
+/** For each checker, an action that violates its invariant. */
+const VIOLATIONS: Record<string, (run: ReturnType<typeof setup>) => void> = {
+  monotone: ({ cluster }) => {
+    cluster.members[1]!.replica.merge(entriesOf(0), messageFrom(0));
   },
-  immutable: ({ troupe, watch }) => watch.generationEnded(troupe.players[1]!, true, troupe.nowMs),
-  exchange: ({ troupe }) => (troupe.tamper = () => undefined),
-  lamport_order: ({ troupe }) => (troupe.tamper = (message) => ({ ...message, lamport: 1 })),
-  message_ids: ({ troupe }) =>
-    (troupe.tamper = (message) => ({ ...message, seq: message.seq + 1 })),
-  premature_winner: ({ troupe, watch }) => watch.claimed(troupe.players[1]!, "lost", 0),
-  single_winner: ({ troupe, watch }) => watch.wrote(troupe.players[1]!, new Uint8Array(), 0),
-  right_file: ({ troupe, watch }) => watch.wrote(troupe.players[1]!, new Uint8Array(), 0),
-  no_lost_word: ({ troupe, watch }) => {
-    watch.forgot(1, 0);
-    troupe.die(1);
+  immutable: ({ cluster, checkers }) =>
+    checkers.generationEnded(cluster.members[1]!, true, cluster.nowMs),
+  exchange: ({ cluster }) => (cluster.tamper = () => undefined),
+  lamport_order: ({ cluster }) => (cluster.tamper = (message) => ({ ...message, lamport: 1 })),
+  message_ids: ({ cluster }) =>
+    (cluster.tamper = (message) => ({ ...message, seq: message.seq + 1 })),
+  premature_winner: ({ cluster, checkers }) => checkers.claimed(cluster.members[1]!, "lost", 0),
+  single_winner: ({ cluster, checkers }) =>
+    checkers.wrote(cluster.members[1]!, new Uint8Array(), 0),
+  right_file: ({ cluster, checkers }) => checkers.wrote(cluster.members[1]!, new Uint8Array(), 0),
+  no_lost_word: ({ cluster, checkers }) => {
+    checkers.forgot(1, 0);
+    cluster.crash(1);
   },
-  bounded_inbox: ({ watch }) => watch.queued(1, 1001, 0),
-  supervision: ({ watch }) => watch.ended([], 0),
-  quiescence_honesty: ({ troupe, watch }) => watch.done(troupe.players[1]!, 0),
-  convergence: ({ watch }) => watch.ended([], 0),
+  bounded_inbox: ({ checkers }) => checkers.queued(1, 1001, 0),
+  supervision: ({ checkers }) => checkers.ended([], 0),
+  quiescence_honesty: ({ cluster, checkers }) => checkers.done(cluster.members[1]!, 0),
+  convergence: ({ checkers }) => checkers.ended([], 0),
 };
 
-test("everybody who is there sees what is its own to see", () => {
-  const { all } = secretCheckers(begun().troupe.truth);
-  expect(all.map(({ name }) => name).toSorted()).toEqual(Object.keys(BREAKS).toSorted());
+test("every checker has a violation test case", () => {
+  const { all } = secretCheckers(setup().cluster.truth);
+  expect(all.map(({ name }) => name).toSorted()).toEqual(Object.keys(VIOLATIONS).toSorted());
 });
 
-test.each(Object.entries(BREAKS))("%s objects when its rule is broken", (name, breakRule) => {
-  const run = begun();
-  expect(run.watch.failed).toBe(false);
-  breakRule(run);
-  run.rounds(2);
-  if (name === "supervision" || name === "convergence") run.troupe.die(1);
-  run.watch.ended(run.troupe.players.slice(0, 1), run.troupe.nowMs);
-  expect(run.watch.failed).toBe(true);
-  expect(run.watch.violations.map(({ checker }) => checker)).toContain(name);
-  expect(linesOf(run.watch).join()).not.toMatch(/undefined|NaN|object/);
-});
+test.each(Object.entries(VIOLATIONS))(
+  "%s fails when its invariant is violated",
+  (name, violate) => {
+    const run = setup();
+    expect(run.checkers.failed).toBe(false);
+    violate(run);
+    run.rounds(2);
+    if (name === "supervision" || name === "convergence") run.cluster.crash(1);
+    run.checkers.ended(run.cluster.members.slice(0, 1), run.cluster.nowMs);
+    expect(run.checkers.failed).toBe(true);
+    expect(run.checkers.violations.map(({ checker }) => checker)).toContain(name);
+    expect(violationMessages(run.checkers).join()).not.toMatch(/undefined|NaN|object/);
+  },
+);

@@ -1,17 +1,17 @@
 /**
- * The checker of convergence.
+ * Tests the `convergence` checker.
  *
  * @module
  */
 import { expect, test } from "vitest";
 import { Convergence } from "../../../../coordinator/simulator/invariants/convergence.ts";
-import { Actor, linesOf, truth } from "./stage.ts";
+import { FakeRobot, violationMessages, truth } from "./fixtures.ts";
 
 const ALL = [0, 1, 2, 3, 4, 5, 6, 7];
 
-function begun() {
+function setup() {
   const checker = new Convergence(truth());
-  const robots = [0, 1, 2].map((index) => new Actor(index, ALL));
+  const robots = [0, 1, 2].map((index) => new FakeRobot(index, ALL));
   for (const robot of robots) {
     checker.generationStarted(robot);
     checker.done(robot);
@@ -19,15 +19,15 @@ function begun() {
   return { checker, robots };
 }
 
-test("is content when all live, know all and are done, in whatever order they are shown", () => {
-  const { checker, robots } = begun();
+test("passes if all robots are up, complete and done, in any order", () => {
+  const { checker, robots } = setup();
   checker.ended(robots.toReversed(), 9);
-  expect(linesOf(checker)).toEqual([]);
+  expect(violationMessages(checker)).toEqual([]);
 });
 
-test("says what is wrong with whom", () => {
-  const { checker, robots } = begun();
-  robots[0]!.become(1, 2, 3);
+test("lists the problem of each failing robot", () => {
+  const { checker, robots } = setup();
+  robots[0]!.resetTo(1, 2, 3);
   checker.generationEnded(robots[1]!);
   checker.generationStarted(robots[2]!);
   checker.ended([robots[0]!, robots[2]!], 9);
@@ -36,27 +36,27 @@ test("says what is wrong with whom", () => {
       checker: "convergence",
       atMs: 9,
       robot: -1,
-      what: "in the end every robot must live, know all and be done: r1 lacks 5 of 8 words, r2 does not live, r3 is not done",
+      what: "every robot must be up, complete and done at the end: r1 lacks 5 of 8 words, r2 is down, r3 is not done",
     },
   ]);
 });
 
-test("names the only one with which something is wrong", () => {
-  const { checker, robots } = begun();
-  robots[1]!.become(1);
+test("attributes the violation to a robot if it is the only one failing", () => {
+  const { checker, robots } = setup();
+  robots[1]!.resetTo(1);
   checker.ended(robots, 9);
   expect(checker.violations[0]).toMatchObject({ robot: 1 });
 });
 
-test("does not believe in a dead robot that is shown", () => {
-  const { checker, robots } = begun();
+test("treats a crashed robot as down even if its view is passed to ended()", () => {
+  const { checker, robots } = setup();
   checker.generationEnded(robots[1]!);
   checker.ended(robots, 9);
-  expect(linesOf(checker)[0]).toContain(": r2 does not live");
+  expect(violationMessages(checker)[0]).toContain(": r2 is down");
 });
 
-test("names only the first of many", () => {
+test("truncates a long list of failing robots", () => {
   const checker = new Convergence(truth({ robots: 12 }));
   checker.ended([], 9);
-  expect(linesOf(checker)[0]).toMatch(/r8 does not live and 4 more$/);
+  expect(violationMessages(checker)[0]).toMatch(/r8 is down and 4 more$/);
 });

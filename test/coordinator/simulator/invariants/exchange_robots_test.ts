@@ -1,6 +1,5 @@
 /**
- * The checker of the exchange against real robots: it agrees with them, and sees when they are
- * tampered with.
+ * Tests that the `exchange` checker accepts real robots and detects tampered messages.
  *
  * @module
  */
@@ -10,70 +9,74 @@ import type { SecretMessage } from "../../../../coordinator/simulator/invariants
 import { ExchangeModel } from "../../../../coordinator/simulator/invariants/exchange.ts";
 import { seededRandom } from "../../../../robots/engine/random.ts";
 import { EXCHANGES } from "../../../../robots/engine/robot.ts";
-import { linesOf, setOf } from "./stage.ts";
-import { Troupe } from "./troupe.ts";
+import { violationMessages, setOf } from "./fixtures.ts";
+import { TestCluster } from "./test_cluster.ts";
 
-/** Some are so long that few make an update: 45,000 and 45,084 bytes fill one to the last byte. */
+/**
+ * Large words force updates to be split; the 45,000- and 45,084-byte words fill one update exactly.
+ */
 const WORDS = [40_000, 6, 50_000, 1, 0, 30_000, 20, 33_000, 90_113, 45_000, 45_084, 12].map(
   (length, index) => new Uint8Array(length).fill(index),
 );
 
-/** What happens to a troupe: ticks, arrivals in any order, losses, doubles, deaths. */
-const anyTroupe = fc.record({
+/**
+ * A random cluster with a schedule of ticks, reordered deliveries, drops, duplicates and crashes.
+ */
+const anyCluster = fc.record({
   exchange: fc.constantFrom(...EXCHANGES),
   fanout: fc.integer({ min: 1, max: 3 }),
   shares: fc.array(fc.uniqueArray(fc.nat(WORDS.length - 1)), { minLength: 2, maxLength: 4 }),
   seed: fc.string({ maxLength: 4 }),
-  acts: fc.array(fc.record({ kind: fc.nat(11), which: fc.nat(99) }), {
+  actions: fc.array(fc.record({ kind: fc.nat(11), which: fc.nat(99) }), {
     minLength: 30,
     maxLength: 90,
     size: "max",
   }),
 });
 
-test("agrees with real robots, whatever happens to them", () => {
+test("reports no violation for real robots under random faults", () => {
   fc.assert(
-    fc.property(anyTroupe, ({ exchange, fanout, shares, seed, acts }) => {
-      const troupe = new Troupe({ words: WORDS, exchange, fanout, shares });
-      const checker = new ExchangeModel(troupe.truth);
-      troupe.begin([checker], seededRandom(seed));
-      for (const { kind, which } of acts) troupe.act(kind, which);
-      expect(linesOf(checker)).toEqual([]);
+    fc.property(anyCluster, ({ exchange, fanout, shares, seed, actions }) => {
+      const cluster = new TestCluster({ words: WORDS, exchange, fanout, shares });
+      const checker = new ExchangeModel(cluster.truth);
+      cluster.startAll([checker], seededRandom(seed));
+      for (const { kind, which } of actions) cluster.act(kind, which);
+      expect(violationMessages(checker)).toEqual([]);
     }),
     { numRuns: 500 },
   );
 });
 
-/** Ways of sending something else than a robot wants to. */
+/** Ways to tamper with an outgoing message. */
 const CHANGES: Record<string, (message: SecretMessage) => Partial<SecretMessage> | undefined> = {
-  "not at all": () => undefined,
-  "with another wish": ({ wantsUpdate }) => ({ wantsUpdate: !wantsUpdate }),
-  "with another offer": ({ offersUpdate }) => ({ offersUpdate: !offersUpdate }),
-  "with another summary": ({ summary }) => ({
+  "suppressed message": () => undefined,
+  "flipped request flag": ({ wantsUpdate }) => ({ wantsUpdate: !wantsUpdate }),
+  "flipped offer flag": ({ offersUpdate }) => ({ offersUpdate: !offersUpdate }),
+  "modified summary": ({ summary }) => ({
     summary: summary && setOf([...summary.values()].slice(1), WORDS.length),
   }),
-  "with another update": ({ update }) => ({ update: update?.slice(1) }),
+  "modified update": ({ update }) => ({ update: update?.slice(1) }),
 };
 
-test.each(Object.entries(CHANGES))("sees every message that is sent %s", (_name, change) => {
+test.each(Object.entries(CHANGES))("detects every %s", (_name, change) => {
   let changed = 0;
-  const anyCulprit = fc.integer({ min: 1, max: 3 });
+  const anyTarget = fc.integer({ min: 1, max: 3 });
   fc.assert(
-    fc.property(anyTroupe, anyCulprit, ({ exchange, fanout, shares, seed, acts }, culprit) => {
-      const troupe = new Troupe({ words: WORDS, exchange, fanout, shares });
-      const checker = new ExchangeModel(troupe.truth);
+    fc.property(anyCluster, anyTarget, ({ exchange, fanout, shares, seed, actions }, target) => {
+      const cluster = new TestCluster({ words: WORDS, exchange, fanout, shares });
+      const checker = new ExchangeModel(cluster.truth);
       let candidates = 0;
-      troupe.tamper = (message) => {
+      cluster.tamper = (message) => {
         const content = change(message);
         const other = content && { ...message, ...content };
         if (other !== undefined && contentOf(other) === contentOf(message)) return message;
         candidates += 1;
-        return candidates === culprit ? other : message;
+        return candidates === target ? other : message;
       };
-      troupe.begin([checker], seededRandom(seed));
-      for (const { kind, which } of acts) troupe.act(kind, which);
-      if (candidates >= culprit) changed += 1;
-      expect(linesOf(checker)).toHaveLength(candidates >= culprit ? 1 : 0);
+      cluster.startAll([checker], seededRandom(seed));
+      for (const { kind, which } of actions) cluster.act(kind, which);
+      if (candidates >= target) changed += 1;
+      expect(violationMessages(checker)).toHaveLength(candidates >= target ? 1 : 0);
     }),
     { numRuns: 200 },
   );

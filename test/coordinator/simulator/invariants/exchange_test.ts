@@ -1,204 +1,212 @@
 /**
- * The checker of the exchange: what robots send by themselves.
+ * Tests how the `exchange` checker validates messages sent on ticks.
  *
  * @module
  */
 import { describe, expect, test } from "vitest";
-import type { SecretMessage, Truth } from "../../../../coordinator/simulator/invariants/checker.ts";
+import type {
+  SecretMessage,
+  GroundTruth,
+} from "../../../../coordinator/simulator/invariants/checker.ts";
 import { ExchangeModel } from "../../../../coordinator/simulator/invariants/exchange.ts";
 import { Bitset } from "../../../../robots/crdt/bitset.ts";
 import type { Exchange } from "../../../../robots/engine/robot.ts";
-import { Actor, entriesOf, linesOf, said, setOf, truth } from "./stage.ts";
+import { FakeRobot, entriesOf, violationMessages, messageFrom, setOf, truth } from "./fixtures.ts";
 
-function begun(changed: Partial<Truth> = {}, ...shares: number[][]) {
-  const checker = new ExchangeModel(truth(changed));
-  const robots = [0, 1, 2].map((index) => new Actor(index, shares[index] ?? [1, 2]));
+function setup(overrides: Partial<GroundTruth> = {}, ...shares: number[][]) {
+  const checker = new ExchangeModel(truth(overrides));
+  const robots = [0, 1, 2].map((index) => new FakeRobot(index, shares[index] ?? [1, 2]));
   for (const robot of robots) checker.generationStarted(robot);
   return { checker, robots, first: robots[0]! };
 }
 
-/** How a push-pull tick of a robot that knows words 1 and 2 begins. */
-const GREETING = { wantsUpdate: true, offersUpdate: true, summary: setOf([1, 2]) };
+/** The opening push-pull message of a robot that knows words 1 and 2. */
+const OPENING = { wantsUpdate: true, offersUpdate: true, summary: setOf([1, 2]) };
 
-/** Ticks and sends these. */
-function ticks(changed: Partial<Truth>, ...sent: [to: number, Partial<SecretMessage>][]) {
-  const { checker, first } = begun(changed);
+/** Simulates one tick in which r1 sends the given messages. */
+function ticks(overrides: Partial<GroundTruth>, ...sent: [to: number, Partial<SecretMessage>][]) {
+  const { checker, first } = setup(overrides);
   checker.ticking(first);
-  for (const [to, content] of sent) checker.sent(first, to, said(0, content), 5);
+  for (const [to, content] of sent) checker.sent(first, to, messageFrom(0, content), 5);
   checker.ticked(first, 5);
   return checker;
 }
 
-describe("a tick", () => {
+describe("ExchangeModel ticks", () => {
   test.each<[Exchange, boolean, boolean]>([
     ["push-pull", true, true],
     ["pull", true, false],
     ["push", false, true],
-  ])("by %s begins with a summary and flags", (exchange, wantsUpdate, offersUpdate) => {
-    const flags = { wantsUpdate, offersUpdate };
-    expect(linesOf(ticks({ exchange }, [1, { ...GREETING, ...flags }]))).toEqual([]);
-    for (const wrong of [{ wantsUpdate: !wantsUpdate }, { offersUpdate: !offersUpdate }]) {
-      const lines = linesOf(ticks({ exchange }, [1, { ...GREETING, ...flags, ...wrong }]));
-      expect(lines).toEqual([
-        expect.stringContaining(`r1 must begin by ${exchange}: wants `) as string,
-      ]);
-    }
-  });
+  ])(
+    "requires a %s exchange to start with a summary and matching flags",
+    (exchange, wantsUpdate, offersUpdate) => {
+      const flags = { wantsUpdate, offersUpdate };
+      expect(violationMessages(ticks({ exchange }, [1, { ...OPENING, ...flags }]))).toEqual([]);
+      for (const wrong of [{ wantsUpdate: !wantsUpdate }, { offersUpdate: !offersUpdate }]) {
+        const lines = violationMessages(
+          ticks({ exchange }, [1, { ...OPENING, ...flags, ...wrong }]),
+        );
+        expect(lines).toEqual([
+          expect.stringContaining(`r1 must start a ${exchange} exchange, got `) as string,
+        ]);
+      }
+    },
+  );
 
-  test("goes to as many robots as the fanout says, and there are", () => {
-    expect(linesOf(ticks({ fanout: 2 }, [1, GREETING], [2, GREETING]))).toEqual([]);
-    expect(linesOf(ticks({ fanout: 9 }, [1, GREETING], [2, GREETING]))).toEqual([]);
-    expect(linesOf(ticks({ fanout: 1, robots: 1 }))).toEqual([]);
+  test("expects fanout messages per tick, capped at the number of peers", () => {
+    expect(violationMessages(ticks({ fanout: 2 }, [1, OPENING], [2, OPENING]))).toEqual([]);
+    expect(violationMessages(ticks({ fanout: 9 }, [1, OPENING], [2, OPENING]))).toEqual([]);
+    expect(violationMessages(ticks({ fanout: 1, robots: 1 }))).toEqual([]);
   });
 
   test.each<[string, [number, Partial<SecretMessage>][], string]>([
-    ["to too few", [[1, GREETING]], "must begin 2 exchanges at a tick: began 1"],
+    ["to too few peers", [[1, OPENING]], "must start 2 exchanges per tick, but started 1"],
     [
-      "to too many",
+      "to too many peers",
       [
-        [1, GREETING],
-        [2, GREETING],
-        [0, GREETING],
+        [1, OPENING],
+        [2, OPENING],
+        [0, OPENING],
       ],
-      "must begin 2 exchanges at a tick: began 3",
+      "must start 2 exchanges per tick, but started 3",
     ],
     [
       "to the same robot twice",
       [
-        [1, GREETING],
-        [1, GREETING],
+        [1, OPENING],
+        [1, OPENING],
       ],
-      "must begin exchanges with different robots: began two with r2",
+      "started two exchanges with r2 in one tick",
     ],
     [
-      "with an update",
+      "an update",
       [
-        [1, { ...GREETING, update: entriesOf(1) }],
-        [2, GREETING],
+        [1, { ...OPENING, update: entriesOf(1) }],
+        [2, OPENING],
       ],
-      "must begin without an update: sent one",
+      "sent an update in the first message of an exchange",
     ],
     [
-      "without a summary",
+      "no summary",
       [
-        [1, { ...GREETING, summary: undefined }],
-        [2, GREETING],
+        [1, { ...OPENING, summary: undefined }],
+        [2, OPENING],
       ],
-      "must say what it knows: sent no summary",
+      "did not send a summary",
     ],
     [
-      "with a summary of less",
+      "a summary with missing words",
       [
-        [1, { ...GREETING, summary: setOf([1]) }],
-        [2, GREETING],
+        [1, { ...OPENING, summary: setOf([1]) }],
+        [2, OPENING],
       ],
-      "must say what it knows, words 1, 2: said word 1",
+      "knows words 1, 2, but its summary lists word 1",
     ],
     [
-      "with a summary of more",
+      "a summary with extra words",
       [
-        [1, { ...GREETING, summary: setOf([1, 2, 7]) }],
-        [2, GREETING],
+        [1, { ...OPENING, summary: setOf([1, 2, 7]) }],
+        [2, OPENING],
       ],
-      "must say what it knows, words 1, 2: said words 1, 2, 7",
+      "knows words 1, 2, but its summary lists words 1, 2, 7",
     ],
     [
-      "with a summary of other words",
+      "a summary with different words",
       [
-        [1, { ...GREETING, summary: setOf([1, 3]) }],
-        [2, GREETING],
+        [1, { ...OPENING, summary: setOf([1, 3]) }],
+        [2, OPENING],
       ],
-      "must say what it knows, words 1, 2: said words 1, 3",
+      "knows words 1, 2, but its summary lists words 1, 3",
     ],
-  ])("must not go %s", (_name, sent, line) => {
+  ])("reports a tick that sends %s", (_name, sent, line) => {
     const checker = ticks({ fanout: 2 }, ...sent);
     expect(checker.violations).toEqual([
       { checker: "exchange", atMs: 5, robot: 0, what: `r1 ${line}` },
     ]);
   });
 
-  test("may go to the same robot as the one before", () => {
-    const { checker, first } = begun();
+  test("allows consecutive ticks to pick the same peer", () => {
+    const { checker, first } = setup();
     for (let i = 0; i < 3; i++) {
       checker.ticking(first);
-      checker.sent(first, 1, said(0, GREETING), 5);
+      checker.sent(first, 1, messageFrom(0, OPENING), 5);
       checker.ticked(first, 5);
     }
-    expect(linesOf(checker)).toEqual([]);
+    expect(violationMessages(checker)).toEqual([]);
   });
 });
 
-describe("outside a tick and a receipt", () => {
-  const line = "r1 must send only while it ticks or takes in a message";
+describe("ExchangeModel outside ticks and message handlers", () => {
+  const line = "r1 sent a message outside a tick or message handler";
 
-  test.each<[string, (checker: ExchangeModel, robot: Actor) => void]>([
-    ["before", () => {}],
+  test.each<[string, (checker: ExchangeModel, robot: FakeRobot) => void]>([
+    ["before the first tick", () => {}],
     [
       "after a tick",
       (checker, robot) => {
         checker.ticking(robot);
-        checker.sent(robot, 1, said(0, GREETING), 5);
+        checker.sent(robot, 1, messageFrom(0, OPENING), 5);
         checker.ticked(robot, 5);
       },
     ],
     [
-      "after a receipt",
+      "after a message handler returned",
       (checker, robot) => {
-        checker.receiving(robot, said(1), 5);
-        checker.received(robot, said(1), 5);
+        checker.receiving(robot, messageFrom(1), 5);
+        checker.received(robot, messageFrom(1), 5);
       },
     ],
     [
-      "after a life that ended in a tick",
+      "after a crash during a tick",
       (checker, robot) => {
         checker.ticking(robot);
         checker.generationEnded();
       },
     ],
-  ])("nobody sends: %s", (_name, act) => {
-    const { checker, first } = begun();
+  ])("reports a message sent %s", (_name, act) => {
+    const { checker, first } = setup();
     act(checker, first);
-    expect(linesOf(checker)).toEqual([]);
-    checker.sent(first, 1, said(0, GREETING), 5);
-    expect(linesOf(checker)).toEqual([line]);
+    expect(violationMessages(checker)).toEqual([]);
+    checker.sent(first, 1, messageFrom(0, OPENING), 5);
+    expect(violationMessages(checker)).toEqual([line]);
   });
 
-  test("nobody sends while another ticks", () => {
-    const { checker, robots, first } = begun();
+  test("reports a message sent during another robot's tick", () => {
+    const { checker, robots, first } = setup();
     checker.ticking(robots[1]!);
-    checker.sent(first, 2, said(0, GREETING), 5);
-    expect(linesOf(checker)).toEqual([line]);
+    checker.sent(first, 2, messageFrom(0, OPENING), 5);
+    expect(violationMessages(checker)).toEqual([line]);
   });
 });
 
-test.each<[string, (checker: ExchangeModel, robot: Actor, question: SecretMessage) => void]>([
-  ["was taken in", (checker, robot, question) => checker.received(robot, question, 5)],
-  ["ended a life", (checker) => checker.generationEnded()],
-])("a tick is no answer to a message that %s", (_name, end) => {
-  const { checker, first } = begun();
-  const question = said(1);
-  checker.receiving(first, question, 5);
-  end(checker, first, question);
+test.each<[string, (checker: ExchangeModel, robot: FakeRobot, request: SecretMessage) => void]>([
+  ["was already handled", (checker, robot, request) => checker.received(robot, request, 5)],
+  ["caused a crash", (checker) => checker.generationEnded()],
+])("does not treat a tick as a reply to a message that %s", (_name, end) => {
+  const { checker, first } = setup();
+  const request = messageFrom(1);
+  checker.receiving(first, request, 5);
+  end(checker, first, request);
   checker.ticking(first);
-  checker.sent(first, 2, said(0, GREETING), 6);
+  checker.sent(first, 2, messageFrom(0, OPENING), 6);
   checker.ticked(first, 6);
-  expect(linesOf(checker)).toEqual([]);
+  expect(violationMessages(checker)).toEqual([]);
 });
 
-test("a summary that changes on its way is seen sooner or later", () => {
-  const { checker, first } = begun({ robots: 3 });
-  const torn = new (class extends Bitset {
+test("eventually detects a summary that was mutated in flight", () => {
+  const { checker, first } = setup({ robots: 3 });
+  const mutated = new (class extends Bitset {
     override get count(): number {
       return 1;
     }
   })(8);
-  for (const word of [1, 2]) torn.add(word);
+  for (const word of [1, 2]) mutated.add(word);
   for (let i = 0; i < 100; i++) {
-    const message = said(1, { summary: torn });
+    const message = messageFrom(1, { summary: mutated });
     checker.receiving(first, message, i);
     checker.received(first, message, i);
   }
-  expect(linesOf(checker)).toEqual([
-    "r1 must get summaries as they were sent: got one of 2 words that counts 1",
+  expect(violationMessages(checker)).toEqual([
+    "r1 received a summary with 2 words but a count of 1",
   ]);
 });

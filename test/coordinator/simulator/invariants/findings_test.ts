@@ -1,5 +1,5 @@
 /**
- * What checkers find, and their words for it.
+ * Tests violation recording and the checkers' formatting helpers.
  *
  * @module
  */
@@ -10,7 +10,7 @@ import {
   sameBytes,
   wordsOf,
 } from "../../../../coordinator/simulator/invariants/findings.ts";
-import { setOf } from "./stage.ts";
+import { setOf } from "./fixtures.ts";
 
 function names(count: number): string {
   return wordsOf(Array.from({ length: count }, (_, index) => index));
@@ -20,7 +20,7 @@ function bytes(...of: number[]): Uint8Array {
   return new Uint8Array(of);
 }
 
-test("only the first violation is kept, in the same list for good", () => {
+test("Findings records only the first violation and never replaces its array", () => {
   const findings = new Findings("mine");
   const list = findings.violations;
   findings.report(3, 1, "first");
@@ -28,18 +28,18 @@ test("only the first violation is kept, in the same list for good", () => {
   expect(list).toEqual([{ checker: "mine", atMs: 3, robot: 1, what: "first" }]);
 });
 
-test("words are named one by one, and of many only the first", () => {
+test("wordsOf lists word indexes and truncates long lists", () => {
   expect([0, 1, 2].map(names)).toEqual(["no words", "word 0", "words 0, 1"]);
   expect(names(8)).toBe("words 0, 1, 2, 3, 4, 5, 6, 7");
   expect(names(10)).toBe("words 0, 1, 2, 3, 4, 5, 6, 7 and 2 more");
 });
 
-test("the indexes of a set are all of them, from 0 to the last", () => {
+test("indexesOf returns all set bits, including the first and last", () => {
   expect(indexesOf(setOf([0, 3, 7]))).toEqual([0, 3, 7]);
   expect(indexesOf(setOf([]))).toEqual([]);
 });
 
-test("bytes are the same when each of them is", () => {
+test("sameBytes is true only for equal length and content", () => {
   expect(sameBytes(bytes(1, 2), bytes(1, 2))).toBe(true);
   expect(sameBytes(bytes(), bytes())).toBe(true);
   for (const other of [bytes(1), bytes(1, 2, 3), bytes(9, 2), bytes(1, 9), bytes(), undefined]) {

@@ -1,27 +1,35 @@
 /**
- * The checker of monotone state.
+ * Tests the `monotone` checker.
  *
  * @module
  */
 import { describe, expect, test } from "vitest";
 import { Monotone } from "../../../../coordinator/simulator/invariants/monotone.ts";
 import { Bitset } from "../../../../robots/crdt/bitset.ts";
-import { Actor, brings, entriesOf, linesOf, said, truth } from "./stage.ts";
+import {
+  FakeRobot,
+  deliverWords,
+  entriesOf,
+  violationMessages,
+  messageFrom,
+  truth,
+} from "./fixtures.ts";
 
-function begun(...knows: number[]) {
+function setup(...knows: number[]) {
   const checker = new Monotone(truth());
-  const robot = new Actor(0, knows);
+  const robot = new FakeRobot(0, knows);
   checker.generationStarted(robot, 0);
   return { checker, robot };
 }
 
-/** Every hook that shows a robot. */
-const LOOKS: Record<string, (checker: Monotone, robot: Actor) => void> = {
+/** All hooks that inspect a robot's state. */
+const HOOKS: Record<string, (checker: Monotone, robot: FakeRobot) => void> = {
   ticking: (checker, robot) => checker.ticking(robot, 7),
   ticked: (checker, robot) => checker.ticked(robot, 7),
-  receiving: (checker, robot) => checker.receiving(robot, said(1, { update: entriesOf(5) }), 7),
-  received: (checker, robot) => checker.received(robot, said(1), 7),
-  sent: (checker, robot) => checker.sent(robot, 1, said(0), 7),
+  receiving: (checker, robot) =>
+    checker.receiving(robot, messageFrom(1, { update: entriesOf(5) }), 7),
+  received: (checker, robot) => checker.received(robot, messageFrom(1), 7),
+  sent: (checker, robot) => checker.sent(robot, 1, messageFrom(0), 7),
   refused: (checker, robot) => checker.refused(robot, 7),
   done: (checker, robot) => checker.done(robot, 7),
   claimed: (checker, robot) => checker.claimed(robot, "won", 7),
@@ -30,143 +38,135 @@ const LOOKS: Record<string, (checker: Monotone, robot: Actor) => void> = {
   ended: (checker, robot) => checker.ended([robot], 7),
 };
 
-test("is content with lives that begin with the share and learn by updates", () => {
-  const { checker, robot } = begun(1, 2);
-  brings(checker, robot, [0, 2, 7]);
-  brings(checker, robot, [0, 2]);
-  for (const look of Object.values(LOOKS)) look(checker, robot);
-  robot.become(1, 2);
+test("accepts a robot that starts with its share and gains words only from updates", () => {
+  const { checker, robot } = setup(1, 2);
+  deliverWords(checker, robot, [0, 2, 7]);
+  deliverWords(checker, robot, [0, 2]);
+  for (const callHook of Object.values(HOOKS)) callHook(checker, robot);
+  robot.resetTo(1, 2);
   checker.generationStarted(robot, 20);
-  brings(checker, robot, [5]);
+  deliverWords(checker, robot, [5]);
   checker.forgot(0);
-  for (const look of Object.values(LOOKS)) look(checker, robot);
-  robot.become();
+  for (const callHook of Object.values(HOOKS)) callHook(checker, robot);
+  robot.resetTo();
   checker.generationStarted(robot, 30);
-  brings(checker, robot, [1, 2, 3]);
+  deliverWords(checker, robot, [1, 2, 3]);
   checker.ended([robot], 40);
-  expect(linesOf(checker)).toEqual([]);
+  expect(violationMessages(checker)).toEqual([]);
 });
 
-test("lets a robot learn before it answers", () => {
-  const { checker, robot } = begun(1);
-  const message = said(1, { update: entriesOf(3) });
+test("allows a robot to merge an update before replying", () => {
+  const { checker, robot } = setup(1);
+  const message = messageFrom(1, { update: entriesOf(3) });
   checker.receiving(robot, message, 0);
   robot.learn(3);
-  checker.sent(robot, 1, said(0), 0);
+  checker.sent(robot, 1, messageFrom(0), 0);
   checker.received(robot, message, 0);
-  expect(linesOf(checker)).toEqual([]);
+  expect(violationMessages(checker)).toEqual([]);
 });
 
-describe.each(Object.entries(LOOKS))("at %s", (_name, look) => {
-  test("objects to a word that was forgotten", () => {
-    const { checker, robot } = begun(1, 2);
-    robot.become(2, 4);
-    look(checker, robot);
+describe.each(Object.entries(HOOKS))("%s hook", (_name, callHook) => {
+  test("reports a lost word", () => {
+    const { checker, robot } = setup(1, 2);
+    robot.resetTo(2, 4);
+    callHook(checker, robot);
     expect(checker.violations).toEqual([
       {
         checker: "monotone",
         atMs: 7,
         robot: 0,
-        what: "r1 must never forget a word within a life: has forgotten word 1",
+        what: "r1 lost word 1 without restarting",
       },
     ]);
   });
 
-  test("objects to a word that no message brought", () => {
-    const { checker, robot } = begun(1, 2);
+  test("reports a word that was never received", () => {
+    const { checker, robot } = setup(1, 2);
     robot.learn(5);
-    look(checker, robot);
-    expect(linesOf(checker)).toEqual([
-      "r1 must learn only from an update that it takes in: has learned word 5 without",
-    ]);
+    callHook(checker, robot);
+    expect(violationMessages(checker)).toEqual(["r1 gained word 5 without receiving it"]);
   });
 });
 
-test("objects to a word beside those of the update", () => {
-  const { checker, robot } = begun(1);
-  const message = said(1, { update: entriesOf(2, 4) });
+test("reports a merged word that was not in the update", () => {
+  const { checker, robot } = setup(1);
+  const message = messageFrom(1, { update: entriesOf(2, 4) });
   checker.receiving(robot, message, 0);
   robot.learn(2, 3, 4);
   checker.received(robot, message, 0);
-  expect(linesOf(checker)).toEqual([
-    "r1 must learn only from an update that it takes in: has learned word 3 without",
-  ]);
+  expect(violationMessages(checker)).toEqual(["r1 gained word 3 without receiving it"]);
 });
 
-test("objects to an update of which a word was left out", () => {
-  const { checker, robot } = begun(1);
-  const message = said(1, { update: entriesOf(2, 4) });
+test("reports a partially merged update", () => {
+  const { checker, robot } = setup(1);
+  const message = messageFrom(1, { update: entriesOf(2, 4) });
   checker.receiving(robot, message, 0);
   robot.learn(2);
   checker.received(robot, message, 0);
-  expect(linesOf(checker)).toEqual([
-    "r1 must take in every word of an update: has left out word 4",
-  ]);
+  expect(violationMessages(checker)).toEqual(["r1 did not merge word 4 of an update"]);
 });
 
-test("objects to what another robot learns from a message", () => {
-  const { checker, robot } = begun(1);
-  const other = new Actor(1, [2]);
+test("reports a word gained from a message addressed to another robot", () => {
+  const { checker, robot } = setup(1);
+  const other = new FakeRobot(1, [2]);
   checker.generationStarted(other, 0);
-  checker.receiving(robot, said(2, { update: entriesOf(5) }), 0);
+  checker.receiving(robot, messageFrom(2, { update: entriesOf(5) }), 0);
   other.learn(5);
   checker.ticking(other, 0);
-  expect(linesOf(checker)).toEqual([
-    "r2 must learn only from an update that it takes in: has learned word 5 without",
-  ]);
+  expect(violationMessages(checker)).toEqual(["r2 gained word 5 without receiving it"]);
 });
 
-test("objects to a word that comes after the message was taken in", () => {
-  const { checker, robot } = begun(1);
-  brings(checker, robot, [2]);
-  brings(checker, robot, []);
+test("reports a word gained after the message handler returned", () => {
+  const { checker, robot } = setup(1);
+  deliverWords(checker, robot, [2]);
+  deliverWords(checker, robot, []);
   robot.learn(5);
   checker.ticking(robot, 0);
-  expect(linesOf(checker)).toHaveLength(1);
+  expect(violationMessages(checker)).toHaveLength(1);
 });
 
-test("objects to a message that changed a robot although it ended over it", () => {
-  const { checker, robot } = begun(1);
-  checker.receiving(robot, said(1, { update: entriesOf(2, 3) }), 0);
+test("reports a state change by a message that caused a panic", () => {
+  const { checker, robot } = setup(1);
+  checker.receiving(robot, messageFrom(1, { update: entriesOf(2, 3) }), 0);
   robot.learn(2);
   checker.generationEnded(robot, true, 0);
-  expect(linesOf(checker)).toEqual([
-    "r1 must learn only from an update that it takes in: has learned word 2 without",
-  ]);
+  expect(violationMessages(checker)).toEqual(["r1 gained word 2 without receiving it"]);
 });
 
 test.each([[[1, 2, 3]], [[1]], [[1, 3]], [[]]])(
-  "objects to a life that begins with other words than the share: %j",
+  "reports a restart with words %j instead of the share",
   (words) => {
-    const { checker, robot } = begun(1, 2);
+    const { checker, robot } = setup(1, 2);
     checker.generationEnded(robot, false, 5);
-    robot.become(...words);
+    robot.resetTo(...words);
     checker.generationStarted(robot, 9);
-    const [line] = linesOf(checker);
-    expect(line).toMatch(/^r1 must begin a life with its share, words 1, 2: began with (no )?word/);
+    const [line] = violationMessages(checker);
+    expect(line).toMatch(
+      /^r1 must start with its share \(words 1, 2\), but started with (no )?word/,
+    );
   },
 );
 
-test("objects to a life that begins with a share that is lost", () => {
-  const { checker, robot } = begun(1, 2);
+test("reports a restart with words from a lost share", () => {
+  const { checker, robot } = setup(1, 2);
   checker.generationEnded(robot, false, 5);
   checker.forgot(0);
-  robot.become(1);
+  robot.resetTo(1);
   checker.generationStarted(robot, 9);
-  expect(linesOf(checker)).toEqual([
-    "r1 must begin with nothing because its share is lost: knows word 1",
+  expect(violationMessages(checker)).toEqual([
+    "r1 lost its share and must start empty, but knows word 1",
   ]);
 });
 
-test("objects to a first life with a share that was lost before", () => {
+test("reports a first start with words from a lost share", () => {
   const checker = new Monotone(truth());
   checker.forgot(0);
-  checker.generationStarted(new Actor(0, [1]), 9);
-  expect(linesOf(checker)).toHaveLength(1);
+  checker.generationStarted(new FakeRobot(0, [1]), 9);
+  expect(violationMessages(checker)).toHaveLength(1);
 });
 
-test("objects to a count that is not that of the words", () => {
-  const { checker, robot } = begun(1, 2);
+test("reports an incorrect word count", () => {
+  const { checker, robot } = setup(1, 2);
   robot.known = new (class extends Bitset {
     override get count(): number {
       return 7;
@@ -174,54 +174,49 @@ test("objects to a count that is not that of the words", () => {
   })(8);
   robot.learn(1, 2);
   checker.ticking(robot, 0);
-  expect(linesOf(checker)).toEqual(["r1 must know as many words as it counts: counts 7, knows 2"]);
+  expect(violationMessages(checker)).toEqual(["r1 reports a word count of 7, but knows 2"]);
 });
 
-test("is not thrown off by an index beyond the words", () => {
-  const { checker, robot } = begun(1);
-  const message = said(1, { update: entriesOf(2, 8) });
+test("ignores an out-of-range index in an update", () => {
+  const { checker, robot } = setup(1);
+  const message = messageFrom(1, { update: entriesOf(2, 8) });
   checker.receiving(robot, message, 0);
   robot.learn(2);
   checker.received(robot, message, 0);
-  expect(linesOf(checker)).toEqual([]);
+  expect(violationMessages(checker)).toEqual([]);
 });
 
-test("names word 0 like any other", () => {
+test("reports violations that involve word 0", () => {
   const words = [
-    [[0, 1], [], [1], "must never forget a word within a life: has forgotten word 0"],
-    [[1], [0, 2], [1, 2], "must take in every word of an update: has left out word 0"],
-    [
-      [1],
-      [2],
-      [0, 1, 2],
-      "must learn only from an update that it takes in: has learned word 0 without",
-    ],
-    [[0, 1], [2, 3], [1, 2, 3], "must never forget a word within a life: has forgotten word 0"],
+    [[0, 1], [], [1], "lost word 0 without restarting"],
+    [[1], [0, 2], [1, 2], "did not merge word 0 of an update"],
+    [[1], [2], [0, 1, 2], "gained word 0 without receiving it"],
+    [[0, 1], [2, 3], [1, 2, 3], "lost word 0 without restarting"],
   ] as const;
   for (const [before, update, after, what] of words) {
-    const { checker, robot } = begun(...before);
-    const message = said(1, { update: entriesOf(...update) });
+    const { checker, robot } = setup(...before);
+    const message = messageFrom(1, { update: entriesOf(...update) });
     checker.receiving(robot, message, 0);
-    robot.become(...after);
+    robot.resetTo(...after);
     checker.received(robot, message, 0);
-    expect(linesOf(checker)).toEqual([`r1 ${what}`]);
+    expect(violationMessages(checker)).toEqual([`r1 ${what}`]);
   }
 });
 
-test("objects to what a life learns from a message to the one before", () => {
-  const { checker, robot } = begun(1);
-  checker.receiving(robot, said(1, { update: entriesOf(5) }), 0);
+test("reports a word gained from a message to the previous generation", () => {
+  const { checker, robot } = setup(1);
+  checker.receiving(robot, messageFrom(1, { update: entriesOf(5) }), 0);
   checker.generationEnded(robot, false, 1);
   checker.generationStarted(robot, 2);
   robot.learn(5);
   checker.ticking(robot, 3);
-  expect(linesOf(checker)).toHaveLength(1);
+  expect(violationMessages(checker)).toHaveLength(1);
 });
 
-test("looks in the end only at those that live", () => {
-  const { checker, robot } = begun(1);
+test("skips crashed robots in the final check", () => {
+  const { checker, robot } = setup(1);
   checker.generationEnded(robot, false, 1);
-  robot.become();
+  robot.resetTo();
   checker.ended([robot], 2);
-  expect(linesOf(checker)).toEqual([]);
+  expect(violationMessages(checker)).toEqual([]);
 });

@@ -1,102 +1,109 @@
 /**
- * The checker of lost words.
+ * Tests the `no_lost_word` checker.
  *
  * @module
  */
 import { expect, test } from "vitest";
 import { NoLostWord } from "../../../../coordinator/simulator/invariants/no_lost_word.ts";
-import { Actor, brings, entriesOf, linesOf, said, truth } from "./stage.ts";
+import {
+  FakeRobot,
+  deliverWords,
+  entriesOf,
+  violationMessages,
+  messageFrom,
+  truth,
+} from "./fixtures.ts";
 
-function begun(...shares: number[][]) {
+function setup(...shares: number[][]) {
   const checker = new NoLostWord(truth());
-  const robots = shares.map((share, index) => new Actor(index, share));
+  const robots = shares.map((share, index) => new FakeRobot(index, share));
   for (const robot of robots) checker.generationStarted(robot, 0);
   return { checker, robots };
 }
 
-test("is content while every word is known to one that lives or lies in a share", () => {
-  const { checker, robots } = begun([0, 1, 2], [3, 4, 5], [6, 7, 0]);
+test("passes while every word is in a running robot or in a share", () => {
+  const { checker, robots } = setup([0, 1, 2], [3, 4, 5], [6, 7, 0]);
   for (const robot of robots) checker.generationEnded(robot, false, 1);
   for (const robot of robots) checker.generationStarted(robot, 2);
-  // What is lost as a share goes on in what another has learned.
-  brings(checker, robots[1]!, [1, 2]);
+  // The words of the lost share survive in another robot's memory.
+  deliverWords(checker, robots[1]!, [1, 2]);
   checker.forgot(0, 3);
   checker.generationEnded(robots[0]!, false, 4);
-  robots[0]!.become();
+  robots[0]!.resetTo();
   checker.generationStarted(robots[0]!, 5);
-  brings(checker, robots[0]!, [1, 2, 3]);
+  deliverWords(checker, robots[0]!, [1, 2, 3]);
   checker.generationEnded(robots[1]!, false, 6);
-  expect(linesOf(checker)).toEqual([]);
+  expect(violationMessages(checker)).toEqual([]);
 });
 
-test("objects when the last robot that knew a word dies", () => {
-  const { checker, robots } = begun([0, 1, 2], [3, 4, 5], [6, 7, 0]);
-  brings(checker, robots[1]!, [1, 2]);
+test("reports a crash of the last robot that knows a word", () => {
+  const { checker, robots } = setup([0, 1, 2], [3, 4, 5], [6, 7, 0]);
+  deliverWords(checker, robots[1]!, [1, 2]);
   checker.forgot(0, 3);
   checker.generationEnded(robots[0]!, false, 4);
-  expect(linesOf(checker)).toEqual([]);
+  expect(violationMessages(checker)).toEqual([]);
   checker.generationEnded(robots[1]!, false, 6);
   expect(checker.violations).toEqual([
     {
       checker: "no_lost_word",
       atMs: 6,
       robot: 1,
-      what: "word 1 must be somewhere: nobody has it since r2 died",
+      what: "the last copy of word 1 disappeared when r2 crashed",
     },
   ]);
 });
 
-test("objects also when it is word 0", () => {
-  expect(linesOf(begun([1, 2], [3, 4, 5], [6, 7]).checker)).toEqual([
-    "word 0 must be somewhere when all robots have begun: nobody has it",
+test("reports the loss of word 0", () => {
+  expect(violationMessages(setup([1, 2], [3, 4, 5], [6, 7]).checker)).toEqual([
+    "no robot has word 0 after all robots have started",
   ]);
-  const { checker, robots } = begun([0, 1, 2], [3, 4, 5], [6, 7]);
+  const { checker, robots } = setup([0, 1, 2], [3, 4, 5], [6, 7]);
   checker.forgot(0, 3);
   checker.generationEnded(robots[0]!, false, 4);
-  expect(linesOf(checker)).toEqual(["word 0 must be somewhere: nobody has it since r1 died"]);
+  expect(violationMessages(checker)).toEqual([
+    "the last copy of word 0 disappeared when r1 crashed",
+  ]);
 });
 
-test("objects when the last share with a word is lost", () => {
-  const { checker, robots } = begun([0, 1, 2], [3, 4, 5], [6, 7, 0]);
+test("reports the loss of the last share that contains a word", () => {
+  const { checker, robots } = setup([0, 1, 2], [3, 4, 5], [6, 7, 0]);
   checker.generationEnded(robots[1]!, false, 4);
   checker.forgot(1, 5);
-  expect(linesOf(checker)).toEqual([
-    "word 3 must be somewhere: nobody has it since r2 lost its share",
+  expect(violationMessages(checker)).toEqual([
+    "the last copy of word 3 disappeared when r2 lost its share",
   ]);
 });
 
-test("does not count a word twice that is learned twice", () => {
-  const { checker, robots } = begun([0, 1, 2], [3, 4, 5], [6, 7, 0]);
-  brings(checker, robots[1]!, [1]);
-  brings(checker, robots[1]!, [1]);
+test("counts a word received twice as one copy", () => {
+  const { checker, robots } = setup([0, 1, 2], [3, 4, 5], [6, 7, 0]);
+  deliverWords(checker, robots[1]!, [1]);
+  deliverWords(checker, robots[1]!, [1]);
   checker.forgot(0, 3);
   checker.generationEnded(robots[1]!, false, 4);
   checker.generationEnded(robots[0]!, false, 5);
-  expect(linesOf(checker)).toEqual(["word 1 must be somewhere: nobody has it since r1 died"]);
+  expect(violationMessages(checker)).toEqual([
+    "the last copy of word 1 disappeared when r1 crashed",
+  ]);
 });
 
-test("believes only what a robot has taken in", () => {
-  const { checker, robots } = begun([0, 1, 2], [3, 4, 5], [6, 7, 0]);
-  checker.received(robots[1]!, said(0, { update: entriesOf(0, 1, 2) }));
+test("does not count words that were received but not merged", () => {
+  const { checker, robots } = setup([0, 1, 2], [3, 4, 5], [6, 7, 0]);
+  checker.received(robots[1]!, messageFrom(0, { update: entriesOf(0, 1, 2) }));
   checker.forgot(0, 3);
   checker.generationEnded(robots[0]!, false, 5);
-  expect(linesOf(checker)).toHaveLength(1);
+  expect(violationMessages(checker)).toHaveLength(1);
 });
 
-test("objects when all have begun and a word is nowhere", () => {
-  const { checker } = begun([0, 1, 2], [3, 4, 5], [7]);
-  expect(linesOf(checker)).toEqual([
-    "word 6 must be somewhere when all robots have begun: nobody has it",
-  ]);
+test("reports a word that is missing once all robots have started", () => {
+  const { checker } = setup([0, 1, 2], [3, 4, 5], [7]);
+  expect(violationMessages(checker)).toEqual(["no robot has word 6 after all robots have started"]);
 });
 
-test("waits for those that begin late, and for those that never will have a share", () => {
-  const { checker, robots } = begun([0, 1, 2], [3, 4, 5]);
+test("defers reporting until every share has been observed or lost", () => {
+  const { checker, robots } = setup([0, 1, 2], [3, 4, 5]);
   checker.forgot(1, 1);
   checker.generationEnded(robots[1]!, false, 2);
-  expect(linesOf(checker)).toEqual([]);
+  expect(violationMessages(checker)).toEqual([]);
   checker.forgot(2, 3);
-  expect(linesOf(checker)).toEqual([
-    "word 3 must be somewhere when all robots have begun: nobody has it",
-  ]);
+  expect(violationMessages(checker)).toEqual(["no robot has word 3 after all robots have started"]);
 });

@@ -1,58 +1,58 @@
 /**
- * The figure of quiescence.
+ * Tests the `quiescence_honesty` checker and its counters.
  *
  * @module
  */
 import { expect, test } from "vitest";
 import { QuiescenceHonesty } from "../../../../coordinator/simulator/invariants/quiescence_honesty.ts";
-import { Actor, brings, truth } from "./stage.ts";
+import { FakeRobot, deliverWords, truth } from "./fixtures.ts";
 
 const ALL = [0, 1, 2, 3, 4, 5, 6, 7];
 
-function begun(...shares: number[][]) {
+function setup(...shares: number[][]) {
   const checker = new QuiescenceHonesty(truth());
-  const robots = shares.map((share, index) => new Actor(index, share));
+  const robots = shares.map((share, index) => new FakeRobot(index, share));
   for (const robot of robots) checker.generationStarted(robot);
   return { checker, robots };
 }
 
-test("counts who says done, and who of them while another lacks a word", () => {
-  const { checker, robots } = begun([0, 1], [2, 3, 4], [5, 6, 7]);
-  const [a, b, c] = robots as [Actor, Actor, Actor];
-  brings(checker, a, ALL);
+test("counts a done report as early if another robot is missing a word", () => {
+  const { checker, robots } = setup([0, 1], [2, 3, 4], [5, 6, 7]);
+  const [a, b, c] = robots as [FakeRobot, FakeRobot, FakeRobot];
+  deliverWords(checker, a, ALL);
   checker.done(a, 1);
-  brings(checker, b, ALL);
-  brings(checker, c, ALL.slice(1));
+  deliverWords(checker, b, ALL);
+  deliverWords(checker, c, ALL.slice(1));
   checker.done(b, 2);
-  brings(checker, c, [0]);
+  deliverWords(checker, c, [0]);
   checker.done(c, 3);
   expect(checker).toMatchObject({ doneCount: 3, earlyCount: 2, violations: [] });
 });
 
-test("counts nobody as lacking words who knows all, whether it has said so or not", () => {
-  const { checker, robots } = begun([0, 1], [2, 3, 4], [5, 6, 7]);
-  for (const robot of robots) brings(checker, robot, ALL);
+test("does not count a report as early if all robots are complete but not yet done", () => {
+  const { checker, robots } = setup([0, 1], [2, 3, 4], [5, 6, 7]);
+  for (const robot of robots) deliverWords(checker, robot, ALL);
   checker.done(robots[1]!, 1);
   expect(checker).toMatchObject({ doneCount: 1, earlyCount: 0 });
   const empty = new QuiescenceHonesty(truth({ words: [] }));
-  empty.done(new Actor(0, [], 0), 1);
+  empty.done(new FakeRobot(0, [], 0), 1);
   expect(empty).toMatchObject({ doneCount: 1, earlyCount: 0 });
 });
 
-test("counts robots that have died or not begun among those that lack words", () => {
-  const { checker, robots } = begun(ALL, [2, 3, 4]);
-  const [a, b] = robots as [Actor, Actor];
-  brings(checker, b, ALL);
+test("treats crashed and unstarted robots as missing words", () => {
+  const { checker, robots } = setup(ALL, [2, 3, 4]);
+  const [a, b] = robots as [FakeRobot, FakeRobot];
+  deliverWords(checker, b, ALL);
   checker.done(a, 1);
   expect(checker.earlyCount).toBe(1);
-  const c = new Actor(2, ALL);
+  const c = new FakeRobot(2, ALL);
   checker.generationStarted(c);
   checker.done(b, 2);
   expect(checker.earlyCount).toBe(1);
   checker.generationEnded(b);
   checker.done(a, 3);
   expect(checker.earlyCount).toBe(2);
-  // Its share is the whole, and a life away it will know it.
+  // Robot c's share is the entire secret, so it counts as complete even while down.
   checker.generationEnded(c);
   checker.generationStarted(b);
   checker.done(a, 4);
@@ -64,15 +64,15 @@ test("counts robots that have died or not begun among those that lack words", ()
   expect(checker).toMatchObject({ doneCount: 5, earlyCount: 3, violations: [] });
 });
 
-test("objects to a robot that says done while it lacks a word itself", () => {
-  const { checker, robots } = begun(ALL, ALL, [2, 3, 4, 5, 6, 7]);
+test("fails if a robot reports done while it is missing a word", () => {
+  const { checker, robots } = setup(ALL, ALL, [2, 3, 4, 5, 6, 7]);
   checker.done(robots[2]!, 8);
   expect(checker.violations).toEqual([
     {
       checker: "quiescence_honesty",
       atMs: 8,
       robot: 2,
-      what: "r3 must not say that it is done while it lacks 2 words: says so",
+      what: "r3 reported done while missing 2 words",
     },
   ]);
   expect(checker).toMatchObject({ doneCount: 1, earlyCount: 0 });

@@ -1,141 +1,147 @@
 /**
- * The checker of the single winner.
+ * Tests the `single_winner` checker.
  *
  * @module
  */
 import { describe, expect, test } from "vitest";
 import type { ClaimResult } from "../../../../coordinator/simulator/invariants/checker.ts";
 import { SingleWinner } from "../../../../coordinator/simulator/invariants/single_winner.ts";
-import { Actor, linesOf, truth } from "./stage.ts";
+import { FakeRobot, violationMessages, truth } from "./fixtures.ts";
 
 const FILE = new Uint8Array();
 
-/** Robots that live; what they do is told in words: `r1 done`, `r2 won`, `forgot`. */
-function play(...story: string[]): SingleWinner {
+/** Starts three robots and feeds the checker events such as `r1 done`, `r2 won` or `key-lost`. */
+function checkEvents(...events: string[]): SingleWinner {
   const checker = new SingleWinner(truth());
-  const robots = [0, 1, 2].map((index) => new Actor(index));
+  const robots = [0, 1, 2].map((index) => new FakeRobot(index));
   for (const robot of robots) checker.generationStarted(robot);
-  for (const [i, step] of story.entries()) {
-    const [who = "", what] = step.split(" ");
-    const robot = robots[Number(who.slice(1)) - 1]!;
-    if (who === "forgot") checker.storeForgot();
-    else if (who === "healed") checker.healed();
-    else if (who === "ended") checker.ended(robots, i);
-    else if (what === "dies") checker.generationEnded(robot);
-    else if (what === "lives") checker.generationStarted(robot);
-    else if (what === "done") checker.done(robot);
-    else if (what === "writes") checker.wrote(robot, FILE, i);
-    else checker.claimed(robot, what as ClaimResult, i);
+  for (const [i, step] of events.entries()) {
+    const [subject = "", action] = step.split(" ");
+    const robot = robots[Number(subject.slice(1)) - 1]!;
+    if (subject === "key-lost") checker.storeForgot();
+    else if (subject === "healed") checker.healed();
+    else if (subject === "ended") checker.ended(robots, i);
+    else if (action === "crashes") checker.generationEnded(robot);
+    else if (action === "restarts") checker.generationStarted(robot);
+    else if (action === "done") checker.done(robot);
+    else if (action === "writes") checker.wrote(robot, FILE, i);
+    else checker.claimed(robot, action as ClaimResult, i);
   }
   return checker;
 }
 
 const ALL_DONE = ["r1 done", "r2 done", "r3 done"];
 
-describe("is content when", () => {
+describe("SingleWinner passes when", () => {
   test.each([
-    ["one wins and writes", ["r1 done", "r1 won", "r1 writes", "r2 done", "r2 lost"]],
-    ["the winner hears of it again", ["r1 done", "r1 won", "r1 won", "r1 writes", "r1 won"]],
     [
-      "the winner dies and goes on",
-      ["r1 done", "r1 won", "r1 dies", "r1 lives", "r1 done", "r1 resumed", "r1 writes"],
+      "one robot wins and writes the file",
+      ["r1 done", "r1 won", "r1 writes", "r2 done", "r2 lost"],
+    ],
+    ["the winner repeats its claim", ["r1 done", "r1 won", "r1 won", "r1 writes", "r1 won"]],
+    [
+      "the winner crashes and resumes after restarting",
+      ["r1 done", "r1 won", "r1 crashes", "r1 restarts", "r1 done", "r1 resumed", "r1 writes"],
     ],
     [
-      "the winner dies after writing and writes again",
+      "the winner crashes after writing and writes again",
       [
         "r1 done",
         "r1 won",
         "r1 writes",
-        "r1 dies",
-        "r1 lives",
+        "r1 crashes",
+        "r1 restarts",
         "r1 done",
         "r1 resumed",
         "r1 writes",
       ],
     ],
     [
-      "another wins after the channel forgot",
-      ["r1 done", "r1 won", "r1 writes", "forgot", "r2 done", "r2 won", "r1 lost", "r2 writes"],
+      "a second robot wins after the key is lost",
+      ["r1 done", "r1 won", "r1 writes", "key-lost", "r2 done", "r2 won", "r1 lost", "r2 writes"],
     ],
     [
-      "the answer to an earlier claim comes after the channel forgot",
-      ["r1 done", "r2 done", "forgot", "r2 won", "r1 won", "r2 lost"],
+      "the reply to an earlier claim arrives after the key is lost",
+      ["r1 done", "r2 done", "key-lost", "r2 won", "r1 won", "r2 lost"],
     ],
     [
-      "a claim is repeated and the answer to it may be about the time before",
-      ["r1 done", "r1 won", "forgot", "r2 done", "r2 won", "r1 won"],
+      "a repeated claim may have been decided before the key was lost",
+      ["r1 done", "r1 won", "key-lost", "r2 done", "r2 won", "r1 won"],
     ],
-    ["all are done and one has written", [...ALL_DONE, "r2 won", "r2 writes", "healed", "ended"]],
-    ["nobody wrote as one is not done", ["r1 done", "r2 done", "healed", "ended"]],
     [
-      "nobody wrote as one has begun again",
-      [...ALL_DONE, "r3 dies", "r3 lives", "healed", "ended"],
+      "all robots are done and one has written the file",
+      [...ALL_DONE, "r2 won", "r2 writes", "healed", "ended"],
     ],
-    ["nobody wrote as one is dead", [...ALL_DONE, "r3 dies", "healed", "ended"]],
-    ["nobody wrote as faults are not over", [...ALL_DONE, "ended"]],
-  ])("%s", (_name, story) => {
-    expect(linesOf(play(...story))).toEqual([]);
+    ["there is no file but one robot is not done", ["r1 done", "r2 done", "healed", "ended"]],
+    [
+      "there is no file but one robot has restarted",
+      [...ALL_DONE, "r3 crashes", "r3 restarts", "healed", "ended"],
+    ],
+    ["there is no file but one robot is down", [...ALL_DONE, "r3 crashes", "healed", "ended"]],
+    ["there is no file but faults have not ended", [...ALL_DONE, "ended"]],
+  ])("%s", (_name, events) => {
+    expect(violationMessages(checkEvents(...events))).toEqual([]);
   });
 });
 
-describe("objects when", () => {
+describe("SingleWinner fails when", () => {
   test.each([
     [
-      "two win",
+      "two robots win",
       ["r1 done", "r3 done", "r1 won", "r3 won"],
-      "at most one robot may win before the channel forgets: r1, r3 have",
+      "at most one robot may win unless the winner key is lost, but r1, r3 won",
     ],
     [
-      "another resumes",
+      "a robot resumes another robot's claim",
       ["r1 done", "r3 done", "r1 won", "r3 resumed"],
-      "at most one robot may win before the channel forgets: r1, r3 have",
+      "at most one robot may win unless the winner key is lost, but r1, r3 won",
     ],
     [
-      "two win after the channel forgot",
-      ["r1 done", "r1 won", "forgot", "r1 won", "r1 won", "r2 done", "r2 won"],
-      "at most one robot may win before the channel forgets: r1, r2 have",
+      "two robots win after the key is lost",
+      ["r1 done", "r1 won", "key-lost", "r1 won", "r1 won", "r2 done", "r2 won"],
+      "at most one robot may win unless the winner key is lost, but r1, r2 won",
     ],
     [
-      "three win while the channel forgets once",
-      [...ALL_DONE, "forgot", "r1 won", "r2 won", "r3 won"],
-      "at most 2 robots may win while the channel forgets once: r1, r2, r3 have",
+      "three robots win but the key is lost only once",
+      [...ALL_DONE, "key-lost", "r1 won", "r2 won", "r3 won"],
+      "at most 2 robots may win when the winner key is lost once, but r1, r2, r3 won",
     ],
     [
-      "one writes without a claim",
+      "a robot writes without claiming",
       ["r2 done", "r2 writes"],
-      "r2 must write the file only while its claim stands: has written it without",
+      "r2 wrote the file without a valid claim",
     ],
     [
-      "one writes whose claim was refused",
+      "a robot writes after its claim was rejected",
       ["r1 done", "r2 done", "r1 won", "r2 lost", "r2 writes"],
-      "r2 must write the file only while its claim stands: has written it without",
+      "r2 wrote the file without a valid claim",
     ],
     [
-      "one writes whose claim was lost meanwhile",
-      ["r1 done", "r1 won", "forgot", "r1 lost", "r1 writes"],
-      "r1 must write the file only while its claim stands: has written it without",
+      "a robot writes after losing the key to another robot",
+      ["r1 done", "r1 won", "key-lost", "r1 lost", "r1 writes"],
+      "r1 wrote the file without a valid claim",
     ],
     [
-      "one writes by the claim of an earlier life",
-      ["r1 done", "r1 won", "r1 dies", "r1 lives", "r1 writes"],
-      "r1 must write the file only while its claim stands: has written it without",
+      "a robot writes using a previous generation's claim",
+      ["r1 done", "r1 won", "r1 crashes", "r1 restarts", "r1 writes"],
+      "r1 wrote the file without a valid claim",
     ],
     [
-      "one writes twice in a life",
+      "a robot writes twice in one generation",
       ["r1 done", "r1 won", "r1 writes", "r1 writes"],
-      "r1 must write the file once in a life: has done so again",
+      "r1 wrote the file twice in one generation",
     ],
     [
-      "all are done and nobody has written",
+      "all robots are done but none has written the file",
       [...ALL_DONE, "r1 won", "healed", "ended"],
-      "the file must be written when every robot is done: nobody has",
+      "every robot is done, but none wrote the file",
     ],
-  ])("%s", (_name, story, line) => {
-    const checker = play(...story);
-    expect(linesOf(checker)).toEqual([line]);
+  ])("%s", (_name, events, line) => {
+    const checker = checkEvents(...events);
+    expect(violationMessages(checker)).toEqual([line]);
     expect(checker.violations[0]).toMatchObject({
       checker: "single_winner",
-      atMs: story.length - 1,
+      atMs: events.length - 1,
     });
   });
 });

@@ -1,31 +1,32 @@
 /**
- * Goal: a link is a run: it brings back all that was set, and a bad one cannot break the page.
+ * Tests that settings round-trip through the URL and that a malformed URL cannot break the
+ * playground.
  */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 import { LESSON } from "../../../../coordinator/simulator/playground/lesson.ts";
 import {
-  addressOf,
+  toFragment,
   DEFAULT_SETTINGS,
   variantsOf,
   LIMITS,
   scenarioOf,
-  settingsFrom,
-  strikeNow,
+  parseFragment,
+  activeFault,
 } from "../../../../coordinator/simulator/playground/settings.ts";
 import { parsePlan } from "../../../../robots/faults/plan_schema.ts";
 
-describe("the address", () => {
+describe("URL fragment", () => {
   it.each(LESSON.map(({ title, settings }) => [title, settings] as const))(
-    "brings back the step %s",
+    "round-trips the settings of the lesson step %s",
     (_, step) => {
       const settings = { ...DEFAULT_SETTINGS, ...step };
-      expect(settingsFrom(addressOf(settings))).toEqual(settings);
+      expect(parseFragment(toFragment(settings))).toEqual(settings);
     },
   );
 
-  it("may be anything, and is a run all the same", () => {
+  it("parses arbitrary input into valid settings", () => {
     const name = fc.constantFrom(...Object.keys(DEFAULT_SETTINGS), "cut", "kill");
     const value = fc.oneof(
       fc.string(),
@@ -34,13 +35,13 @@ describe("the address", () => {
     );
     fc.assert(
       fc.property(fc.array(fc.tuple(name, value)), (pairs) => {
-        const settings = settingsFrom(new URLSearchParams(pairs).toString());
+        const settings = parseFragment(new URLSearchParams(pairs).toString());
         for (const [each, [min, max]] of Object.entries(LIMITS)) {
           const given = settings[each as keyof typeof LIMITS];
           expect(given).toBeGreaterThanOrEqual(min);
           expect(given).toBeLessThanOrEqual(max);
         }
-        expect(settingsFrom(addressOf(settings))).toEqual(settings);
+        expect(parseFragment(toFragment(settings))).toEqual(settings);
         for (const variant of variantsOf(settings)) {
           expect(parsePlan(scenarioOf(settings, variant).plan)).toMatchObject({ ok: true });
         }
@@ -49,26 +50,26 @@ describe("the address", () => {
   });
 });
 
-describe("a strike", () => {
-  const strikes = [
+describe("manual fault", () => {
+  const faults = [
     { kind: "cut", fromMs: 100, toMs: 200 },
     { kind: "kill", robot: 2, fromMs: 50 },
   ] as const;
-  const settings = { ...DEFAULT_SETTINGS, strikes };
+  const settings = { ...DEFAULT_SETTINGS, faults };
 
-  it("is in force from its beginning until just before its end", () => {
-    const now = (nowMs: number): unknown => strikeNow(settings, "cut", undefined, nowMs);
+  it("is active from its start (inclusive) to its end (exclusive)", () => {
+    const now = (nowMs: number): unknown => activeFault(settings, "cut", undefined, nowMs);
     expect([now(99), now(100), now(199), now(200)]).toEqual([
       undefined,
-      strikes[0],
-      strikes[0],
+      faults[0],
+      faults[0],
       undefined,
     ]);
-    expect(strikeNow(settings, "kill", 1, 60)).toBeUndefined();
-    expect(strikeNow(settings, "kill", 2, 60)).toBe(strikes[1]);
+    expect(activeFault(settings, "kill", 1, 60)).toBeUndefined();
+    expect(activeFault(settings, "kill", 2, 60)).toBe(faults[1]);
   });
 
-  it("does not outlast the faults of its run", () => {
+  it("ends within the scenario's fault phase", () => {
     for (const variant of variantsOf({ ...settings, exchange: "all" })) {
       expect(scenarioOf(settings, variant).faultsMs).toBeGreaterThan(2050);
     }

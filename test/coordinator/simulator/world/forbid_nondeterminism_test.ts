@@ -1,6 +1,6 @@
 /**
- * Goal: a module that is run in virtual time cannot draw chance or time from elsewhere by accident, and
- * nobody else in the process notices that it is refused them.
+ * Tests that platform clocks, randomness and timers throw inside a deterministic run and work
+ * everywhere else.
  */
 import { randomInt } from "node:crypto";
 import { setTimeout as wait } from "node:timers/promises";
@@ -8,13 +8,13 @@ import { promisify } from "node:util";
 import { describe, expect, it } from "vitest";
 
 import {
-  withChance,
-  withoutChance,
-  withoutChanceNow,
+  allowNondeterminism,
+  runDeterministicallyAsync,
+  runDeterministically,
 } from "../../../../coordinator/simulator/world/forbid_nondeterminism.ts";
 
-/** What runs are refused, by the name that they are told. */
-const REFUSED: readonly (readonly [name: string, use: () => unknown])[] = [
+/** Forbidden calls, with the API name expected in the error. */
+const FORBIDDEN: readonly (readonly [name: string, use: () => unknown])[] = [
   ["Math.random", () => Math.random()],
   ["Date.now", () => Date.now()],
   ["new Date", () => new Date()],
@@ -30,8 +30,8 @@ const REFUSED: readonly (readonly [name: string, use: () => unknown])[] = [
   ["randomInt", () => randomInt(5)],
 ];
 
-/** What a use throws, if it throws. */
-async function said(use: () => unknown): Promise<string | undefined> {
+/** Returns the message of the error that `use` throws, if any. */
+async function errorOf(use: () => unknown): Promise<string | undefined> {
   try {
     await use();
     return undefined;
@@ -40,65 +40,72 @@ async function said(use: () => unknown): Promise<string | undefined> {
   }
 }
 
-/** What all of them say when they are used here and now. */
-async function refusals(): Promise<string[]> {
-  const all = await Promise.all(REFUSED.map(([, use]) => said(use)));
+/** Calls every forbidden API in the current context and returns the error messages. */
+async function collectErrors(): Promise<string[]> {
+  const all = await Promise.all(FORBIDDEN.map(([, use]) => errorOf(use)));
   return all.filter((each) => each !== undefined);
 }
 
-describe("while chance is forbidden", () => {
-  it.each(REFUSED)("%s says what to use instead", async (name, use) => {
-    expect(await withoutChance(() => said(use))).toMatch(
+describe("inside a deterministic run", () => {
+  it.each(FORBIDDEN)("%s throws an error that names the replacement", async (name, use) => {
+    expect(await runDeterministicallyAsync(() => errorOf(use))).toMatch(
       new RegExp(`^${name.replace(".", "\\.")} must not be used .*use node\\.`),
     );
   });
 
-  it("work that ends when it returns is refused it, too, and told what it has", () => {
-    expect(() => withoutChanceNow("the dice", () => Math.random())).toThrow(
-      /^Math\.random .*: use the dice$/,
+  it("the synchronous variant throws with the caller's replacement hint", () => {
+    expect(() => runDeterministically("the seeded generator", () => Math.random())).toThrow(
+      /^Math\.random .*: use the seeded generator$/,
     );
     expect(Math.random()).toBeLessThan(1);
   });
 
-  it("dates of a given time and everything else work", async () => {
-    const made = await withoutChance(async () => new Date(Date.parse("2020-01-01") + 1));
+  it("constructing a Date from a timestamp still works", async () => {
+    const made = await runDeterministicallyAsync(
+      async () => new Date(Date.parse("2020-01-01") + 1),
+    );
     expect(made).toBeInstanceOf(Date);
     expect(made.constructor).toBe(Date);
     expect(made.toISOString()).toBe("2020-01-01T00:00:00.001Z");
   });
 
-  it("whoever shows how far a run is has the real time", async () => {
-    let shownMs = 0;
-    await withoutChance(async () => {
-      withChance(() => {
-        shownMs = Date.now();
+  it("allowNondeterminism gives access to the real clock", async () => {
+    let realMs = 0;
+    await runDeterministicallyAsync(async () => {
+      allowNondeterminism(() => {
+        realMs = Date.now();
       });
     });
-    expect(shownMs).toBeGreaterThan(0);
+    expect(realMs).toBeGreaterThan(0);
   });
 });
 
-describe("everybody else is refused nothing", () => {
-  it("while a run goes on, though nobody ever ends it", async () => {
-    void withoutChance(() => new Promise(() => {}));
-    expect(await refusals()).toEqual([]);
+describe("outside a deterministic run", () => {
+  it("platform APIs work while an unrelated run is pending", async () => {
+    void runDeterministicallyAsync(() => new Promise(() => {}));
+    expect(await collectErrors()).toEqual([]);
   });
 
-  it("when runs have overlapped", async () => {
+  it("platform APIs work during and after overlapping runs", async () => {
     const first = Promise.withResolvers<void>();
     const second = Promise.withResolvers<void>();
-    const runs = [withoutChance(() => first.promise), withoutChance(() => second.promise)];
+    const runs = [
+      runDeterministicallyAsync(() => first.promise),
+      runDeterministicallyAsync(() => second.promise),
+    ];
     first.resolve();
     await runs[0];
-    expect(await refusals()).toEqual([]);
+    expect(await collectErrors()).toEqual([]);
     second.resolve();
     await runs[1];
-    expect(await refusals()).toEqual([]);
+    expect(await collectErrors()).toEqual([]);
   });
 
-  it("as part of a run that is over", async () => {
+  it("platform APIs work in callbacks left over from a finished run", async () => {
     const over = Promise.withResolvers<void>();
-    const { late } = await withoutChance(async () => ({ late: over.promise.then(refusals) }));
+    const { late } = await runDeterministicallyAsync(async () => ({
+      late: over.promise.then(collectErrors),
+    }));
     over.resolve();
     expect(await late).toEqual([]);
   });

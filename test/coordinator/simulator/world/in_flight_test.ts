@@ -1,7 +1,4 @@
-/**
- * Goal: a message comes out of its slot as it went in, however many there are and were; inboxes are
- * queues of such slots.
- */
+/** Tests the message slot pool and the inbox queues built on it. */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
@@ -16,18 +13,18 @@ type SecretMessage = Message<SecretSummary, SecretUpdate>;
 
 const R1 = robotId("r1");
 
-function message(seq: number, changed: Partial<SecretMessage> = {}): SecretMessage {
+function message(seq: number, overrides: Partial<SecretMessage> = {}): SecretMessage {
   const draft = emptyDraft<SecretSummary, SecretUpdate>();
-  return { ...draft, from: R1, generation: seq + 2, seq, lamport: 2 ** 32 - 1 - seq, ...changed };
+  return { ...draft, from: R1, generation: seq + 2, seq, lamport: 2 ** 32 - 1 - seq, ...overrides };
 }
 
-function loaded(store: InFlight<SecretSummary, SecretUpdate>, slot: number): SecretMessage {
+function loadMessage(store: InFlight<SecretSummary, SecretUpdate>, slot: number): SecretMessage {
   const into = emptyDraft<SecretSummary, SecretUpdate>();
   store.load(slot, R1, into);
   return into;
 }
 
-test("gives back every field, with each mix of flags", () => {
+test("round-trips every message field for all flag combinations", () => {
   const store = new InFlight<SecretSummary, SecretUpdate>();
   const bytes = new Uint8Array([1, 2]);
   for (const wantsUpdate of [true, false]) {
@@ -35,14 +32,14 @@ test("gives back every field, with each mix of flags", () => {
       const update = [{ index: 1, value: bytes }];
       const sent = message(7, { wantsUpdate, offersUpdate, summary: new Bitset(3), update });
       const slot = store.put(4, 5, sent, offersUpdate ? bytes : undefined);
-      expect(loaded(store, slot)).toEqual(sent);
+      expect(loadMessage(store, slot)).toEqual(sent);
       expect([store.from(slot), store.to(slot)]).toEqual([4, 5]);
       expect(store.bytes(slot)).toBe(offersUpdate ? bytes : undefined);
     }
   }
 });
 
-test("keeps what it holds while others come and go", () => {
+test("preserves stored messages across interleaved puts and drops", () => {
   fc.assert(
     fc.property(fc.array(fc.boolean(), { maxLength: 1500 }), (puts) => {
       const store = new InFlight<SecretSummary, SecretUpdate>();
@@ -62,33 +59,33 @@ test("keeps what it holds while others come and go", () => {
         }
       }
       for (const [slot, sent] of held) {
-        expect(loaded(store, slot)).toEqual(sent);
+        expect(loadMessage(store, slot)).toEqual(sent);
         expect([store.from(slot), store.to(slot)]).toEqual([sent.seq, sent.seq + 1]);
       }
-      // Slots are used again: it grows with what it holds, and not with what went through it.
+      // Slots are reused, so capacity depends on peak occupancy rather than total traffic.
       expect(store.capacity).toBeLessThanOrEqual(Math.max(256, 2 * mostHeld));
     }),
   );
 });
 
-test("uses slots again", () => {
+test("reuses freed slots", () => {
   const store = new InFlight<SecretSummary, SecretUpdate>();
   for (let seq = 0; seq < 1000; seq++) store.drop(store.put(0, 1, message(seq), undefined));
   expect(store.capacity).toBe(256);
 });
 
-test("grows beyond its first 256 slots and keeps them", () => {
+test("grows beyond 256 slots without losing messages", () => {
   const store = new InFlight<SecretSummary, SecretUpdate>();
   const slots = Array.from({ length: 1000 }, (_, seq) =>
     store.put(seq, 0, message(seq), undefined),
   );
   expect(new Set(slots).size).toBe(1000);
   for (const [seq, slot] of slots.entries()) {
-    expect([loaded(store, slot).seq, store.from(slot)]).toEqual([seq, seq]);
+    expect([loadMessage(store, slot).seq, store.from(slot)]).toEqual([seq, seq]);
   }
 });
 
-test("inboxes give the oldest first, each its own", () => {
+test("each inbox is an independent FIFO queue", () => {
   fc.assert(
     fc.property(fc.array(fc.tuple(fc.nat(2), fc.boolean()), { maxLength: 200 }), (steps) => {
       const store = new InFlight<SecretSummary, SecretUpdate>();
@@ -102,7 +99,7 @@ test("inboxes give the oldest first, each its own", () => {
         } else {
           const slot = inboxes.take(robot);
           expect(slot).toBe(model[robot]!.shift() ?? -1);
-          // Its place in the list is used for another list at once.
+          // Freeing the slot immediately reuses its link for the free list.
           if (slot >= 0) store.drop(slot);
         }
         expect([0, 1, 2].map((index) => inboxes.backlog(index))).toEqual(

@@ -1,6 +1,6 @@
 /**
- * Goal: a run has two phases. Faults happen in the first one only, and every kind of them can; in the
- * second one robots come together within the bound, or there is a violation.
+ * Tests the two phases of a run: faults occur only in the first, and robots must converge before
+ * the deadline in the second.
  */
 import { describe, expect, test } from "vitest";
 
@@ -13,9 +13,9 @@ import type { SimulationStep } from "../../../../coordinator/simulator/world/ste
 import { swarmScenario } from "../../../../coordinator/simulator/world/swarm.ts";
 import { TimingWheel } from "../../../../coordinator/simulator/world/timing_wheel.ts";
 import { RULE_KINDS } from "../../../../robots/faults/plan.ts";
-import { play, scenarioWith, stepsOf } from "./steps.ts";
+import { runScenario, scenarioWith, stepsOf } from "./steps.ts";
 
-/** Steps that only a fault brings about. */
+/** Step kinds that only faults produce. */
 const FAULTS: ReadonlySet<SimulationStep["kind"]> = new Set([
   "lost",
   "rejected",
@@ -28,14 +28,14 @@ const FAULTS: ReadonlySet<SimulationStep["kind"]> = new Set([
 
 const SEEDS = 60;
 
-/** When the first three ticks are. */
-function firsts(synchronous: boolean): Set<number> {
-  const ticks = stepsOf(play([], { synchronous }), "ticked").slice(0, 3);
+/** Returns the distinct times of the first three ticks. */
+function firstTickTimes(synchronous: boolean): Set<number> {
+  const ticks = stepsOf(runScenario([], { synchronous }), "ticked").slice(0, 3);
   return new Set(ticks.map(({ atMs }) => atMs));
 }
 
-describe("robots that find what others lack", () => {
-  test.each(WORD_STRATEGIES)("by %s come to know everything, whatever goes wrong", (strategy) => {
+describe("reconciliation strategies", () => {
+  test.each(WORD_STRATEGIES)("%s converges under random faults", (strategy) => {
     for (let seed = 1; seed <= SEEDS / 6; seed++) {
       const base = { ...DEFAULT_SCENARIO, robots: 6, words: 30, strategy };
       const scenario = swarmScenario(base, String(seed));
@@ -48,19 +48,19 @@ describe("robots that find what others lack", () => {
   });
 });
 
-describe("a swarm", () => {
-  test("goes the same way when all robots share one body", () => {
+describe("swarm scenarios", () => {
+  test("produce identical outcomes with shared and per-robot state", () => {
     for (let seed = 1; seed <= SEEDS; seed++) {
       const base = { ...DEFAULT_SCENARIO, robots: 2 + (seed % 11), words: 1 + ((seed * 7) % 100) };
       const scenario = swarmScenario(base, String(seed));
-      const [own, one] = [false, true].map((oneBody) => {
-        return simulate(scenario, { checked: false, oneBody });
+      const [own, one] = [false, true].map((sharedState) => {
+        return simulate(scenario, { checked: false, sharedState });
       });
       expect(one, `seed ${seed}`).toEqual(own);
     }
   });
 
-  test("has no fault after healing, and converges within the bound", () => {
+  test("inject no faults after the fault phase and converge before the deadline", () => {
     let faults = 0;
     for (let seed = 1; seed <= SEEDS; seed++) {
       const scenario = swarmScenario(DEFAULT_SCENARIO, String(seed));
@@ -77,7 +77,7 @@ describe("a swarm", () => {
     expect(faults).toBeGreaterThan(SEEDS * 10);
   });
 
-  test("makes every kind of fault fire", () => {
+  test("fire every kind of fault", () => {
     const fired = new Map<string, number>(RULE_KINDS.map((kind) => [kind, 0]));
     const wheel = new TimingWheel();
     let seed = 0;
@@ -93,9 +93,9 @@ describe("a swarm", () => {
   });
 });
 
-describe("the end", () => {
-  test("comes when all are done and the file is there, not later", () => {
-    const { steps, outcome } = play([]);
+describe("run termination", () => {
+  test("stops as soon as all robots are done and the file is written", () => {
+    const { steps, outcome } = runScenario([]);
     expect(outcome.violations).toEqual([]);
     expect(stepsOf({ steps }, "wrote")).toHaveLength(1);
     expect(new Set(stepsOf({ steps }, "done").map(({ robot }) => robot)).size).toBe(3);
@@ -103,14 +103,14 @@ describe("the end", () => {
     expect([outcome.done, outcome.generations]).toEqual([3, 3]);
   });
 
-  test("comes with a violation when patience is over", () => {
-    const { outcome } = play([], { robots: 20, convergenceRoundsMax: 1 });
+  test("reports a convergence violation at the deadline", () => {
+    const { outcome } = runScenario([], { robots: 20, convergenceRoundsMax: 1 });
     expect(outcome.virtualMs).toBe(100);
     expect(outcome.rounds).toBeUndefined();
     expect(outcome.violations.map(({ checker }) => checker)).toEqual(["convergence"]);
   });
 
-  test("comes as soon as everyone knows everything, if that is asked for", () => {
+  test("stops at convergence if untilConverged is set", () => {
     const scenario = scenarioWith([], { robots: 20 });
     const outcome = simulate(scenario, { untilConverged: true, checked: false });
     expect(outcome.rounds).toBeGreaterThan(1);
@@ -119,8 +119,8 @@ describe("the end", () => {
   });
 });
 
-describe("options change nothing but what they say", () => {
-  test("one wheel serves many runs", () => {
+describe("simulation options", () => {
+  test("reusing a timing wheel does not change the outcome", () => {
     const wheel = new TimingWheel();
     const scenario = swarmScenario(DEFAULT_SCENARIO, "3");
     const alone = simulate(scenario);
@@ -129,17 +129,17 @@ describe("options change nothing but what they say", () => {
     expect(simulate(scenario, { wheel })).toEqual(alone);
   });
 
-  test("a tick that is left out does not happen", () => {
+  test("ticks listed in skippedTicks do not run", () => {
     const robot = 1;
     const skippedTicks = [0, 1, 2].map((tick) => ({ robot, tick }));
     const ticksMs = (steps: readonly SimulationStep[]): number[] =>
       stepsOf({ steps }, "ticked").flatMap((step) => (step.robot === robot ? [step.atMs] : []));
-    const all = ticksMs(play([]).steps);
-    expect(ticksMs(play([], { skippedTicks }).steps)[0]).toBe(all[3]);
+    const all = ticksMs(runScenario([]).steps);
+    expect(ticksMs(runScenario([], { skippedTicks }).steps)[0]).toBe(all[3]);
   });
 
-  test("synchronous robots tick together, others do not", () => {
-    expect(firsts(true)).toEqual(new Set([0]));
-    expect(firsts(false).size).toBe(3);
+  test("robots tick simultaneously only in synchronous mode", () => {
+    expect(firstTickTimes(true)).toEqual(new Set([0]));
+    expect(firstTickTimes(false).size).toBe(3);
   });
 });

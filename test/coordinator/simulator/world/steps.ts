@@ -1,5 +1,5 @@
 /**
- * Small scenarios and what happens in them, for tests.
+ * Test helpers that run small scenarios and record their steps.
  *
  * @module
  */
@@ -18,39 +18,41 @@ export type StepOf<Kind extends SimulationStep["kind"]> = Extract<
   { readonly kind: Kind }
 >;
 
-export interface Played {
+export interface Recording {
   readonly scenario: Scenario;
   readonly steps: readonly SimulationStep[];
   readonly outcome: SimulationOutcome;
 }
 
-/** Three robots and six words with these rules, for a second unless something else is said. */
-export function scenarioWith(rules: readonly Rule[], changed: Partial<Scenario> = {}): Scenario {
+/**
+ * Builds a scenario with three robots, six words and, if there are rules, a one-second fault phase.
+ */
+export function scenarioWith(rules: readonly Rule[], overrides: Partial<Scenario> = {}): Scenario {
   const scenario = {
     ...DEFAULT_SCENARIO,
     robots: 3,
     words: 6,
     faultsMs: rules.length > 0 ? 1000 : 0,
     plan: { rules },
-    ...changed,
+    ...overrides,
   };
   return {
     ...scenario,
-    convergenceRoundsMax: changed.convergenceRoundsMax ?? roundsAllowed(scenario),
+    convergenceRoundsMax: overrides.convergenceRoundsMax ?? roundsAllowed(scenario),
   };
 }
 
-/** Plays a scenario and keeps every step. */
-export function play(rules: readonly Rule[], changed: Partial<Scenario> = {}): Played {
-  const scenario = scenarioWith(rules, changed);
+/** Runs a scenario and records every step. */
+export function runScenario(rules: readonly Rule[], overrides: Partial<Scenario> = {}): Recording {
+  const scenario = scenarioWith(rules, overrides);
   const steps: SimulationStep[] = [];
   const outcome = simulate(scenario, { recorder: (step) => steps.push(step) });
   return { scenario, steps, outcome };
 }
 
-/** The steps of one kind. */
+/** Filters recorded steps by kind. */
 export function stepsOf<Kind extends SimulationStep["kind"]>(
-  { steps }: Pick<Played, "steps">,
+  { steps }: Pick<Recording, "steps">,
   kind: Kind,
 ): StepOf<Kind>[] {
   return steps.filter((step): step is StepOf<Kind> => step.kind === kind);

@@ -1,6 +1,4 @@
-/**
- * Goal: a swarm draws every kind of fault, in plans that make sense, the same for the same seed.
- */
+/** Tests that swarm scenarios are valid, deterministic and cover every kind of fault. */
 import { describe, expect, test } from "vitest";
 
 import {
@@ -9,7 +7,7 @@ import {
   endMsMax,
 } from "../../../../coordinator/simulator/experiment/limits.ts";
 import { scenarioSchema } from "../../../../coordinator/simulator/experiment/scenario_schema.ts";
-import { robotsNamed } from "../../../../coordinator/run/nemesis/change_faults.ts";
+import { robotsInPlan } from "../../../../coordinator/run/nemesis/change_faults.ts";
 import {
   convergenceRounds,
   DEFAULT_SCENARIO,
@@ -33,26 +31,26 @@ function scenarios(
 
 const MANY = scenarios(500);
 
-/** How many of {@linkcode MANY} have each value. */
+/** Counts the scenarios in {@linkcode MANY} by the given property. */
 function histogram<T>(value: (scenario: Scenario) => T): Map<T, number> {
   const counts = new Map<T, number>();
   for (const scenario of MANY) counts.set(value(scenario), (counts.get(value(scenario)) ?? 0) + 1);
   return counts;
 }
 
-describe("what is drawn", () => {
-  test("is decided by the seed alone", () => {
+describe("swarmScenario", () => {
+  test("is deterministic per seed and differs between seeds", () => {
     expect(scenarios(50)).toEqual(MANY.slice(0, 50));
     expect(new Set(MANY.map((scenario) => JSON.stringify({ ...scenario, seed: "" }))).size).toBe(
       500,
     );
   });
 
-  test("never changes: golden values for ever", () => {
+  test("matches the golden hash for 500 seeds", () => {
     expect(hash32(JSON.stringify(MANY))).toBe(-389_958_880);
   });
 
-  test("has each of the 50 kinds often, two to eight a plan, none twice", () => {
+  test("covers all 50 fault kinds, with two to eight distinct kinds per plan", () => {
     const kinds = MANY.flatMap(({ plan }) => plan.rules.map(({ kind }) => kind));
     expect(RULE_KINDS).toHaveLength(50);
     for (const kind of RULE_KINDS) {
@@ -66,11 +64,11 @@ describe("what is drawn", () => {
     }
   });
 
-  test("is a valid scenario, about robots that there are, in a phase of 5 to 15 periods", () => {
+  test("generates valid scenarios with known robots and a fault phase of 5 to 15 periods", () => {
     for (const scenario of MANY) {
       expect(scenarioSchema.parse(scenario)).toEqual(scenario);
       const names = Array.from({ length: 10 }, (_, i) => `r${i + 1}`);
-      for (const name of robotsNamed(scenario.plan)) expect(names).toContain(name);
+      for (const name of robotsInPlan(scenario.plan)) expect(names).toContain(name);
       expect(scenario.faultsMs).toBeGreaterThanOrEqual(500);
       expect(scenario.faultsMs).toBeLessThanOrEqual(1500);
       for (const { afterMs = 0, untilMs = scenario.faultsMs } of scenario.plan.rules) {
@@ -81,7 +79,7 @@ describe("what is drawn", () => {
     }
   });
 
-  test("varies how robots are set", () => {
+  test("randomizes the robot and network settings", () => {
     expect([...histogram(({ exchange }) => exchange).keys()].toSorted()).toEqual([
       "pull",
       "push",
@@ -97,7 +95,7 @@ describe("what is drawn", () => {
     expect(histogram(({ latencyJitterMs }) => latencyJitterMs).size).toBe(4);
   });
 
-  test("leaves alone what is fixed", () => {
+  test("preserves fixed settings", () => {
     const base: Scenario = {
       ...DEFAULT_SCENARIO,
       exchange: "push",
@@ -111,7 +109,7 @@ describe("what is drawn", () => {
     expect(new Set(scenarios(50, base).map(({ exchange }) => exchange)).size).toBe(3);
   });
 
-  test("comes after the rules that are given", () => {
+  test("appends generated rules to the base plan", () => {
     const given = { kind: "loss", rate: 0.5 } as const;
     const base: Scenario = { ...DEFAULT_SCENARIO, plan: { seed: "s", rules: [given] } };
     for (const { plan } of scenarios(20, base)) {
@@ -122,28 +120,31 @@ describe("what is drawn", () => {
   });
 });
 
-test.for([1, 2, 3, 4, 1000, ROBOTS_MAX])("fits %d robots", (robots) => {
+test.for([1, 2, 3, 4, 1000, ROBOTS_MAX])("generates valid scenarios for %d robots", (robots) => {
   for (const scenario of scenarios(200, { ...DEFAULT_SCENARIO, robots })) {
     expect(scenarioSchema.parse(scenario)).toEqual(scenario);
-    for (const name of robotsNamed(scenario.plan)) {
+    for (const name of robotsInPlan(scenario.plan)) {
       expect(Number(name.slice(1))).toBeLessThanOrEqual(robots);
     }
   }
 });
 
-test.for([2, 3, 10])("names some of %d robots in a list, never all, and none twice", (robots) => {
-  const rules = scenarios(300, { ...DEFAULT_SCENARIO, robots }).flatMap(({ plan }) => plan.rules);
-  const lists = rules.flatMap((rule) =>
-    Object.values(rule).filter((value): value is string[] => Array.isArray(value)),
-  );
-  expect(lists.length).toBeGreaterThan(50);
-  for (const list of lists) {
-    expect(new Set(list).size).toBe(list.length);
-    expect(list.flat().length).toBeLessThan(robots);
-  }
-});
+test.for([2, 3, 10])(
+  "lists a proper subset of %d robots without duplicates in each rule",
+  (robots) => {
+    const rules = scenarios(300, { ...DEFAULT_SCENARIO, robots }).flatMap(({ plan }) => plan.rules);
+    const lists = rules.flatMap((rule) =>
+      Object.values(rule).filter((value): value is string[] => Array.isArray(value)),
+    );
+    expect(lists.length).toBeGreaterThan(50);
+    for (const list of lists) {
+      expect(new Set(list).size).toBe(list.length);
+      expect(list.flat().length).toBeLessThan(robots);
+    }
+  },
+);
 
-test("the time to converge grows with what may hold robots up", () => {
+test("roundsAllowed adds the quiet period and fault phase to the deadline", () => {
   const allowed = roundsAllowed({ ...DEFAULT_SCENARIO, quietMs: 500, faultsMs: 1000 });
   expect(allowed).toBeGreaterThanOrEqual(convergenceRounds(10) + 20);
   expect(

@@ -1,9 +1,7 @@
-/**
- * Goal: events come by time, those of one time in the order in which they were put in, as from a
- * sorted list; in any window, however many there are.
- */
+/** Tests the timing wheel against a list sorted by time and insertion order. */
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { InvalidValueError } from "../../../../robots/errors.ts";
 
 import {
   EventBatch,
@@ -11,10 +9,10 @@ import {
   WHEEL_US_MAX,
 } from "../../../../coordinator/simulator/world/timing_wheel.ts";
 
-/** Microseconds of one window. */
+/** Duration of one wheel window. */
 const WINDOW_US = 65_536;
 
-/** Events that come out together, at most. */
+/** Maximum number of events per batch. */
 const BATCH_MAX = 32;
 
 interface Item {
@@ -22,8 +20,8 @@ interface Item {
   readonly number: number;
 }
 
-/** Takes everything out, with what `react` puts in on the way. */
-function drained(
+/** Drains the wheel, including any events that `react` schedules. */
+function drain(
   wheel: TimingWheel,
   spanUs = 1,
   react: (item: Item) => void = () => {},
@@ -51,7 +49,7 @@ function sorted(items: readonly Item[]): Item[] {
   return items.toSorted((a, b) => a.atUs - b.atUs || a.number - b.number);
 }
 
-/** Near and far, at the edges of windows, and many at one time. */
+/** Event times that cover both levels, window boundaries and ties. */
 const TIME = fc.oneof(
   fc.nat(200),
   fc.nat(4 * WINDOW_US),
@@ -60,7 +58,7 @@ const TIME = fc.oneof(
   fc.constantFrom(0, 31, 32, 1023, 1024, WINDOW_US - 1, WINDOW_US, WHEEL_US_MAX),
 );
 
-test("gives what a sorted list would", () => {
+test("returns events sorted by time, then by insertion order", () => {
   fc.assert(
     fc.property(
       fc.array(TIME, { maxLength: 200 }),
@@ -70,14 +68,14 @@ test("gives what a sorted list would", () => {
         const items = times.map((atUs, number) => ({ atUs, number }));
         for (const item of items) put(wheel, item);
         expect(wheel.pending).toBe(items.length);
-        expect(drained(wheel, spanUs)).toEqual(sorted(items));
+        expect(drain(wheel, spanUs)).toEqual(sorted(items));
         expect(wheel.pending).toBe(0);
       },
     ),
   );
 });
 
-test("takes in what events cause", () => {
+test("keeps the order when handlers schedule new events", () => {
   fc.assert(
     fc.property(
       fc.array(fc.nat(WINDOW_US * 3), { minLength: 1, maxLength: 20 }),
@@ -87,7 +85,7 @@ test("takes in what events cause", () => {
         const all: Item[] = times.map((atUs, number) => ({ atUs, number }));
         for (const item of all) put(wheel, item);
         const left = [...delays];
-        const out = drained(wheel, 100, ({ atUs }) => {
+        const out = drain(wheel, 100, ({ atUs }) => {
           const delayUs = left.pop();
           if (delayUs === undefined) return;
           const item = { atUs: atUs + delayUs, number: all.length };
@@ -100,8 +98,8 @@ test("takes in what events cause", () => {
   );
 });
 
-describe("a batch", () => {
-  test("ends before the span does", () => {
+describe("TimingWheel.take", () => {
+  test("excludes events at the end of the span", () => {
     const wheel = new TimingWheel();
     const batch = new EventBatch();
     for (const [number, atUs] of [1000, 1099, 1100].entries()) put(wheel, { atUs, number });
@@ -110,7 +108,7 @@ describe("a batch", () => {
     expect(wheel.nowUs).toBe(1099);
   });
 
-  test("holds 32 events of one time, and the rest come next", () => {
+  test("splits simultaneous events into batches of 32", () => {
     const wheel = new TimingWheel();
     const batch = new EventBatch();
     for (let number = 0; number < 40; number++) put(wheel, { atUs: 5, number });
@@ -120,7 +118,7 @@ describe("a batch", () => {
     expect([batch.size, batch.subjects[0], batch.subjects[7]]).toEqual([8, 32, 39]);
   });
 
-  test("does not reach into the next window", () => {
+  test("ends a batch at a window boundary", () => {
     const wheel = new TimingWheel();
     const batch = new EventBatch();
     put(wheel, { atUs: WINDOW_US - 1, number: 1 });
@@ -131,7 +129,7 @@ describe("a batch", () => {
     expect([batch.size, batch.subjects[0], wheel.nowUs]).toEqual([1, 2, WINDOW_US]);
   });
 
-  test("is empty when nothing waits", () => {
+  test("returns an empty batch if no events are pending", () => {
     const batch = new EventBatch();
     batch.size = 3;
     new TimingWheel().take(batch, 100);
@@ -139,17 +137,17 @@ describe("a batch", () => {
   });
 });
 
-test("grows with what it holds", () => {
+test("grows beyond its initial capacity without losing events", () => {
   const wheel = new TimingWheel();
   const items = Array.from({ length: 5000 }, (_, number) => ({
     atUs: ((number * 7919) % 5000) * 37,
     number,
   }));
   for (const item of items) put(wheel, item);
-  expect(drained(wheel)).toEqual(sorted(items));
+  expect(drain(wheel)).toEqual(sorted(items));
 });
 
-test("forgets everything when it is cleared", () => {
+test("clear() removes all events and resets the time", () => {
   const wheel = new TimingWheel();
   for (const [number, atUs] of [3, 40_000, WINDOW_US + 7, WHEEL_US_MAX].entries()) {
     put(wheel, { atUs, number });
@@ -158,19 +156,17 @@ test("forgets everything when it is cleared", () => {
   wheel.clear();
   expect([wheel.nowUs, wheel.pending]).toEqual([0, 0]);
   put(wheel, { atUs: 1, number: 9 });
-  expect(drained(wheel)).toEqual([{ atUs: 1, number: 9 }]);
+  expect(drain(wheel)).toEqual([{ atUs: 1, number: 9 }]);
 });
 
-test("refuses times that have passed or never come", () => {
+test("schedule() rejects past, out-of-range and NaN times", () => {
   const wheel = new TimingWheel();
   put(wheel, { atUs: 500, number: 1 });
   wheel.take(new EventBatch(), 100);
   put(wheel, { atUs: 500, number: 2 });
   for (const atUs of [499, WHEEL_US_MAX + 1, Number.NaN, -1]) {
     expect(() => put(wheel, { atUs, number: 3 })).toThrow(
-      new RangeError(
-        `cannot schedule because the time must lie between 500 and ${WHEEL_US_MAX} us: got ${atUs}`,
-      ),
+      new InvalidValueError(`event time must be between 500 and ${WHEEL_US_MAX} us, got ${atUs}`),
     );
   }
   expect(wheel.pending).toBe(1);

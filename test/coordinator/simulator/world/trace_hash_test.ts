@@ -1,6 +1,4 @@
-/**
- * Goal: the hash depends on every number and on their order.
- */
+/** Tests that the trace hash depends on every input value and on their order. */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
@@ -17,7 +15,7 @@ function hashOf(steps: readonly Triple[]): string {
   return hash.text;
 }
 
-test("is the same for the same steps: 16 hexadecimal digits", () => {
+test("returns the same 16 hex digits for the same steps", () => {
   fc.assert(
     fc.property(STEPS, (steps) => {
       expect(hashOf(steps)).toBe(hashOf(steps));
@@ -26,7 +24,7 @@ test("is the same for the same steps: 16 hexadecimal digits", () => {
   );
 });
 
-test("is another when one bit of one number is", () => {
+test("changes if any single input bit is flipped", () => {
   fc.assert(
     fc.property(STEPS, fc.nat(), fc.nat(2), fc.nat(31), (steps, at, field, bit) => {
       const index = at % steps.length;
@@ -39,7 +37,7 @@ test("is another when one bit of one number is", () => {
   );
 });
 
-test("depends on the order, and on how many there are", () => {
+test("depends on the order and number of steps", () => {
   const [a, b]: Triple[] = [
     [1, 2, 3],
     [3, 2, 1],
@@ -48,7 +46,7 @@ test("depends on the order, and on how many there are", () => {
   expect(new Set(hashes).size).toBe(hashes.length);
 });
 
-test("does not collide among a hundred thousand close steps", () => {
+test("has no collisions over 100,000 similar steps", () => {
   const seen = new Set<string>();
   const hash = new TraceHash();
   for (let i = 0; i < 100_000; i++) {

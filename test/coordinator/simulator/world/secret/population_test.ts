@@ -1,7 +1,4 @@
-/**
- * Goal: each life begins with the robot's share and nothing else, lives are counted, and no share is
- * forgotten that holds the last copy of a word.
- */
+/** Tests share distribution, restarts and share deletion in `SecretPopulation`. */
 import { expect, test } from "vitest";
 
 import {
@@ -13,8 +10,8 @@ import {
   type Scenario,
 } from "../../../../../coordinator/simulator/world/scenario.ts";
 
-function population(changed: Partial<Scenario> = {}): SecretPopulation {
-  return new SecretPopulation({ ...DEFAULT_SCENARIO, robots: 4, words: 10, ...changed });
+function population(overrides: Partial<Scenario> = {}): SecretPopulation {
+  return new SecretPopulation({ ...DEFAULT_SCENARIO, robots: 4, words: 10, ...overrides });
 }
 
 function indexes(robots: SecretPopulation, robot: number): number[] {
@@ -26,7 +23,7 @@ function shares(seed: string): number[][] {
   return [0, 1, 2, 3].map((robot) => indexes(robots, robot));
 }
 
-test("deals each word to as many robots as there shall be copies", () => {
+test("assigns each word to the configured number of robots", () => {
   for (const copies of [1, 2, 4]) {
     const robots = population({ copies });
     const holders = Array.from({ length: 10 }, () => 0);
@@ -40,21 +37,21 @@ test("deals each word to as many robots as there shall be copies", () => {
   }
 });
 
-test("deals by the seed", () => {
+test("derives the shares from the seed", () => {
   expect(shares("5")).toEqual(shares("5"));
   expect(shares("5")).not.toEqual(shares("6"));
 });
 
-test("begins a life with the share alone, and counts lives", () => {
+test("restarts a robot with only its share and increments its generation", () => {
   const robots = population();
   expect(robots.robot(1)).toBeUndefined();
   robots.begin(1, 2_000, 2);
   const first = robots.robot(1)!;
   expect([first.id, first.generation, robots.generations[1]]).toEqual(["r2", 1, 1]);
   expect([...robots.replica(1).known.values()]).toEqual(indexes(robots, 1));
-  expect(robots.livedMs(1, 5_000)).toBe(3);
-  const news = robots.words.map((value, index) => ({ index, value }));
-  robots.replica(1).merge(news, { from: robots.ids[0]!, generation: 1, seq: 1 });
+  expect(robots.uptimeMs(1, 5_000)).toBe(3);
+  const allWords = robots.words.map((value, index) => ({ index, value }));
+  robots.replica(1).merge(allWords, { from: robots.ids[0]!, generation: 1, seq: 1 });
   expect(robots.replica(1).known.count).toBe(10);
   robots.end(1);
   expect(robots.robot(1)).toBeUndefined();
@@ -64,7 +61,7 @@ test("begins a life with the share alone, and counts lives", () => {
   expect(robots.generations[0]).toBe(0);
 });
 
-test("lets a share go only while each of its words is in another", () => {
+test("allows deleting a share only if all its words exist in other shares", () => {
   const robots = population({ robots: 2, copies: 2 });
   expect([robots.mayForget(0), robots.mayForget(1)]).toEqual([true, true]);
   robots.forget(0);
@@ -75,12 +72,12 @@ test("lets a share go only while each of its words is in another", () => {
   expect(robots.replica(0).known.count).toBe(0);
 });
 
-test("keeps shares of which there is no copy", () => {
+test("allows deleting no share if each word has one copy", () => {
   const robots = population({ copies: 1 });
   for (let robot = 0; robot < 4; robot++) expect(robots.mayForget(robot)).toBe(false);
 });
 
-test("shows checkers a robot as it is now", () => {
+test("provides a live view that stays current across restarts", () => {
   const robots = population();
   let clockMs = 5;
   const view = robots.view(2, () => clockMs);
@@ -95,14 +92,14 @@ test("shows checkers a robot as it is now", () => {
   expect([view.generation, view.clockMs]).toEqual([2, 8]);
 });
 
-test("robots of one body are who they are, whoever was awake before", () => {
+test("loads the correct robot from shared state in any access order", () => {
   const scenario = { ...DEFAULT_SCENARIO, robots: 3, words: 70 };
   const robots = new SecretPopulation(scenario, true);
   for (let i = 0; i < 3; i++) robots.begin(i, 0, i);
-  const dealt = [0, 1, 2].map((i) => indexes(robots, i));
+  const assigned = [0, 1, 2].map((i) => indexes(robots, i));
   for (const i of [2, 0, 1, 1, 2]) {
     expect(robots.robot(i)!.id).toBe(`r${i + 1}`);
-    expect([...robots.replica(i).known.values()]).toEqual(dealt[i]);
+    expect([...robots.replica(i).known.values()]).toEqual(assigned[i]);
   }
   robots.end(1);
   expect(robots.robot(1)).toBeUndefined();

@@ -1,84 +1,89 @@
-/**
- * Goal: one robot wins and writes the file, whatever goes wrong with claims, files and the store.
- */
+/** Tests that one robot wins and writes the file despite claim, write and store faults. */
 import { expect, test } from "vitest";
 
 import type { Scenario } from "../../../../../coordinator/simulator/world/scenario.ts";
 import type { Rule } from "../../../../../robots/faults/plan.ts";
-import { play, type Played, stepsOf } from "../steps.ts";
+import { runScenario, type Recording, stepsOf } from "../steps.ts";
 
-/** Long enough for robots to be done while there are faults. */
-function sound(rules: readonly Rule[], changed: Partial<Scenario> = {}): Played {
-  const played = play(rules, { quietMs: 100, faultsMs: rules.length > 0 ? 3000 : 0, ...changed });
-  expect(played.outcome.violations).toEqual([]);
-  return played;
+/**
+ * Runs a scenario whose fault phase lasts until robots are done, and asserts that it has no
+ * violations.
+ */
+function runChecked(rules: readonly Rule[], overrides: Partial<Scenario> = {}): Recording {
+  const run = runScenario(rules, {
+    quietMs: 100,
+    faultsMs: rules.length > 0 ? 3000 : 0,
+    ...overrides,
+  });
+  expect(run.outcome.violations).toEqual([]);
+  return run;
 }
 
-function results(played: Played): string[] {
-  return stepsOf(played, "claimed").map(({ robot, result }) => `r${robot + 1} ${result}`);
+function results(run: Recording): string[] {
+  return stepsOf(run, "claimed").map(({ robot, result }) => `r${robot + 1} ${result}`);
 }
 
-test("without faults one wins and writes", () => {
-  const played = sound([]);
-  const claims = stepsOf(played, "claimed");
+test("exactly one robot wins and writes the file without faults", () => {
+  const run = runChecked([]);
+  const claims = stepsOf(run, "claimed");
   expect(claims.filter(({ result }) => result === "won")).toHaveLength(1);
   expect(claims.filter(({ result }) => result === "resumed")).toEqual([]);
   const winner = claims.find(({ result }) => result === "won")!.robot;
-  // "word0 " to "word5 ".
-  expect(stepsOf(played, "wrote")).toMatchObject([{ robot: winner, bytes: 36 }]);
+  // Six words of six bytes: "word0 " to "word5 ".
+  expect(stepsOf(run, "wrote")).toMatchObject([{ robot: winner, bytes: 36 }]);
 });
 
-test("a winner that died before it knew finishes in its next life", () => {
-  const played = sound([{ kind: "crash-at-claim", times: 1 }]);
-  const [death] = stepsOf(played, "life-ended");
-  expect(stepsOf(played, "life-ended")).toHaveLength(1);
-  expect(results(played)).toContain(`r${death!.robot + 1} resumed`);
-  expect(results(played).join()).not.toContain("won");
-  expect(stepsOf(played, "wrote")).toMatchObject([{ robot: death!.robot }]);
+test("a winner that crashes before the claim reply resumes after restarting", () => {
+  const run = runChecked([{ kind: "crash-at-claim", times: 1 }]);
+  const [crash] = stepsOf(run, "generation-ended");
+  expect(stepsOf(run, "generation-ended")).toHaveLength(1);
+  expect(results(run)).toContain(`r${crash!.robot + 1} resumed`);
+  expect(results(run).join()).not.toContain("won");
+  expect(stepsOf(run, "wrote")).toMatchObject([{ robot: crash!.robot }]);
 });
 
-test("a winner that died while it wrote writes in its next life", () => {
-  const played = sound([{ kind: "crash-at-write", times: 2 }]);
-  const deaths = stepsOf(played, "life-ended");
-  expect(deaths).toHaveLength(2);
-  const [wrote] = stepsOf(played, "wrote");
-  expect(deaths.map(({ robot }) => robot)).toEqual([wrote!.robot, wrote!.robot]);
-  expect(wrote!.atMs).toBeGreaterThan(deaths[1]!.atMs);
-  expect(stepsOf(played, "wrote")).toHaveLength(1);
+test("a winner that crashes while writing writes the file after restarting", () => {
+  const run = runChecked([{ kind: "crash-at-write", times: 2 }]);
+  const crashes = stepsOf(run, "generation-ended");
+  expect(crashes).toHaveLength(2);
+  const [wrote] = stepsOf(run, "wrote");
+  expect(crashes.map(({ robot }) => robot)).toEqual([wrote!.robot, wrote!.robot]);
+  expect(wrote!.atMs).toBeGreaterThan(crashes[1]!.atMs);
+  expect(stepsOf(run, "wrote")).toHaveLength(1);
 });
 
-test("a lost reply is asked for again, and a repeated claim has still won", () => {
-  const played = sound([{ kind: "claim-reply-loss", rate: 1 }]);
-  const claims = stepsOf(played, "claimed");
+test("the winner retries its claim after a lost reply and still wins", () => {
+  const run = runChecked([{ kind: "claim-reply-loss", rate: 1 }]);
+  const claims = stepsOf(run, "claimed");
   expect(claims.every(({ atMs }) => atMs >= 3000)).toBe(true);
   expect(claims.filter(({ result }) => result === "won")).toHaveLength(1);
-  expect(played.outcome.fired[0]).toBeGreaterThan(3);
+  expect(run.outcome.fired[0]).toBeGreaterThan(3);
 });
 
-test("a claim that takes long is answered late", () => {
-  const [soon] = stepsOf(sound([]), "claimed");
-  const [late] = stepsOf(sound([{ kind: "claim-delay", delayMs: 700 }]), "claimed");
+test("claim-delay postpones the claim result", () => {
+  const [soon] = stepsOf(runChecked([]), "claimed");
+  const [late] = stepsOf(runChecked([{ kind: "claim-delay", delayMs: 700 }]), "claimed");
   expect(late!.atMs).toBeGreaterThan(soon!.atMs + 100);
 });
 
-test("nobody is answered while the store is away", () => {
+test("a store outage postpones the claim result", () => {
   const rule: Rule = { kind: "store-outage", everyMs: 6000, forMs: 6000, afterMs: 0 };
-  const played = sound([rule]);
-  const [away] = stepsOf(played, "claimed");
-  const [calm] = stepsOf(sound([], { faultsMs: 0 }), "claimed");
-  expect(played.outcome.fired[0]).toBeGreaterThan(0);
-  expect(away!.atMs).toBeGreaterThan(calm!.atMs);
+  const run = runChecked([rule]);
+  const [withOutage] = stepsOf(run, "claimed");
+  const [baseline] = stepsOf(runChecked([], { faultsMs: 0 }), "claimed");
+  expect(run.outcome.fired[0]).toBeGreaterThan(0);
+  expect(withOutage!.atMs).toBeGreaterThan(baseline!.atMs);
 });
 
-test("a file that cannot be written is tried again", () => {
-  const played = sound([{ kind: "write-error", rate: 1 }]);
-  expect(played.outcome.fired[0]).toBeGreaterThan(2);
-  expect(stepsOf(played, "wrote").map(({ atMs }) => atMs >= 3000)).toEqual([true]);
+test("a failed file write is retried", () => {
+  const run = runChecked([{ kind: "write-error", rate: 1 }]);
+  expect(run.outcome.fired[0]).toBeGreaterThan(2);
+  expect(stepsOf(run, "wrote").map(({ atMs }) => atMs >= 3000)).toEqual([true]);
 });
 
-test("whoever held the channel says so again when the store has forgotten", () => {
-  const played = sound([{ kind: "store-amnesia", everyMs: 1000 }]);
-  expect(stepsOf(played, "store-forgot").length).toBeGreaterThan(0);
-  expect(stepsOf(played, "claimed").length).toBeGreaterThan(3);
-  expect(stepsOf(played, "wrote").length).toBeGreaterThan(0);
+test("the winner claims again after the store loses the key", () => {
+  const run = runChecked([{ kind: "store-amnesia", everyMs: 1000 }]);
+  expect(stepsOf(run, "store-forgot").length).toBeGreaterThan(0);
+  expect(stepsOf(run, "claimed").length).toBeGreaterThan(3);
+  expect(stepsOf(run, "wrote").length).toBeGreaterThan(0);
 });

@@ -1,9 +1,8 @@
 /**
- * Goal: the vectorised model is the engine in synchronous rounds, to the last word and message; and
- * it refuses what it cannot run.
+ * Tests that the vectorized model matches the engine exactly and rejects invalid options.
  *
- * Method: real robots that tick all at once, with messages that all take equally long, beside the
- * model with the same seed. After each round every robot must know the same words in both.
+ * The engine runs with synchronous ticks, constant latency and the same seed. After each round,
+ * every robot must know the same words in both.
  *
  * @module
  */
@@ -31,16 +30,16 @@ type Setting = Required<Omit<VectorOptions, "roundsMax">>;
 
 const GOSSIP_MS = DEFAULT_SCENARIO.gossipMs;
 
-/** What each robot knew after each round, and what had been sent by the end. */
-interface Course {
+/** Per-round state and final message counts of a run. */
+interface RunHistory {
   readonly rounds: number | undefined;
   readonly messages: number;
   readonly payloads: number;
-  /** By round, at 0 the deal, and robot. */
+  /** Known words by round and robot. Round 0 holds the initial shares. */
   readonly known: number[][][];
 }
 
-function byModel(setting: Setting): Course {
+function runModel(setting: Setting): RunHistory {
   const world = new VectorWorld(setting);
   const robots = Array.from({ length: setting.robots }, (_, robot) => robot);
   const known = [robots.map((robot) => world.words(robot))];
@@ -52,8 +51,8 @@ function byModel(setting: Setting): Course {
   return { rounds, messages, payloads, known };
 }
 
-/** Lets the real robots run for exactly so many rounds. */
-function byEngine(setting: Setting, roundsMax: number): Course {
+/** Runs the real engine for exactly `roundsMax` rounds. */
+function runEngine(setting: Setting, roundsMax: number): RunHistory {
   const { seed, robots, words, copies, exchange, loss, lossOf } = setting;
   const scenario: Scenario = {
     ...DEFAULT_SCENARIO,
@@ -71,11 +70,11 @@ function byEngine(setting: Setting, roundsMax: number): Course {
   const now: number[][] = Array.from({ length: robots }, () => []);
   const known = Array.from({ length: roundsMax + 1 }, () => [] as number[][]);
   const outcome = simulate(scenario, {
-    // Robots that have no time to agree in are no violation here.
+    // The run is cut short on purpose, which the convergence checker would report.
     checked: false,
     recorder: (step) => {
-      if (step.kind !== "life-began" && step.kind !== "learned") return;
-      const round = step.kind === "life-began" ? 0 : Math.floor(step.atMs / GOSSIP_MS) + 1;
+      if (step.kind !== "generation-started" && step.kind !== "learned") return;
+      const round = step.kind === "generation-started" ? 0 : Math.floor(step.atMs / GOSSIP_MS) + 1;
       now[step.robot] = [...step.knows!];
       for (let later = round; later <= roundsMax; later++) known[later] = [...now];
     },
@@ -84,39 +83,36 @@ function byEngine(setting: Setting, roundsMax: number): Course {
   return { rounds, messages, payloads, known };
 }
 
-describe.each(EXCHANGES)("%s", (exchange) => {
+describe.each(EXCHANGES)("vector model with %s", (exchange) => {
   test.each([
     [0, "messages"],
     [0.3, "messages"],
     [0.3, "updates"],
     [0.6, "messages"],
-  ] as const)(
-    "does what real robots do, round by round, with a loss of %f of %s",
-    (loss, lossOf) => {
-      for (const [i, robots] of [2, 3, 7, 31].entries()) {
-        for (const words of [1, 32, 65]) {
-          const copies = Math.min(robots - 1, 1 + i);
-          const seed = `${robots}:${words}`;
-          const setting = { robots, words, copies, exchange, loss, lossOf, seed };
-          const model = byModel(setting);
-          expect(byEngine(setting, model.rounds!), JSON.stringify(setting)).toEqual(model);
-        }
+  ] as const)("matches the engine in every round with loss rate %f on %s", (loss, lossOf) => {
+    for (const [i, robots] of [2, 3, 7, 31].entries()) {
+      for (const words of [1, 32, 65]) {
+        const copies = Math.min(robots - 1, 1 + i);
+        const seed = `${robots}:${words}`;
+        const setting = { robots, words, copies, exchange, loss, lossOf, seed };
+        const model = runModel(setting);
+        expect(runEngine(setting, model.rounds!), JSON.stringify(setting)).toEqual(model);
       }
-    },
-  );
+    }
+  });
 
-  test("does so with more robots than one batch takes", () => {
+  test("matches the engine when the robots span several batches", () => {
     const most = { robots: 600, words: 5, copies: 1, loss: 0.3, seed: "many" };
     const setting: Setting = { ...most, exchange, lossOf: "messages" };
-    const model = byModel(setting);
-    expect(byEngine(setting, model.rounds!)).toEqual(model);
+    const model = runModel(setting);
+    expect(runEngine(setting, model.rounds!)).toEqual(model);
   });
 });
 
-describe("the outcome", () => {
+describe("simulateVector", () => {
   const options: VectorOptions = { robots: 1000, words: 64, loss: 0.2, seed: "x" };
 
-  test("counts what is known and who knows all, from the deal to the end", () => {
+  test("reports known words and complete robots for every round", () => {
     const { rounds, known, complete, messages, payloads } = simulateVector(options);
     expect(known).toHaveLength(rounds! + 1);
     expect(complete).toHaveLength(rounds! + 1);
@@ -127,46 +123,46 @@ describe("the outcome", () => {
     expect(payloads).toBeGreaterThan(1000);
   });
 
-  test("is the same for the same seed, and another for another", () => {
+  test("is deterministic per seed and differs between seeds", () => {
     expect(simulateVector(options)).toEqual(simulateVector(options));
     expect(simulateVector({ ...options, seed: "y" }).traceHash).not.toBe(
       simulateVector(options).traceHash,
     );
   });
 
-  test("has no rounds when it gave up", () => {
+  test("returns undefined rounds if it reaches roundsMax", () => {
     const gaveUp = simulateVector({ ...options, roundsMax: 3 });
     expect(gaveUp.rounds).toBeUndefined();
     expect(gaveUp.complete).toHaveLength(4);
   });
 
-  test("of one robot, or of as many copies as robots, is there at once", () => {
+  test("needs zero rounds if every robot starts with every word", () => {
     expect(simulateVector({ robots: 1, words: 33, seed: "x" }).rounds).toBe(0);
     expect(simulateVector({ robots: 5, words: 64, copies: 5, seed: "x" }).rounds).toBe(0);
   });
 });
 
-describe("before any work", () => {
+describe("simulateVector validation", () => {
   const good: VectorOptions = { robots: 10, words: 64, seed: "x" };
 
   test.each<[Partial<VectorOptions>, string]>([
-    [{ robots: 0 }, "needs a whole number of robots from 1 to 268435456: got 0"],
-    [{ robots: 2.5 }, "needs a whole number of robots"],
-    [{ words: 0 }, "needs a whole number of words from 1 to 2048: got 0"],
-    [{ words: VECTOR_WORDS_MAX + 1 }, "needs a whole number of words"],
-    [{ copies: 11 }, "needs a whole number of copies from 1 to 10: got 11"],
-    [{ loss: 1 }, "needs a loss from 0 to below 1: got 1"],
-    [{ loss: Number.NaN }, "needs a loss from 0 to below 1: got NaN"],
-  ])("refuses %j", (wrong, problem) => {
+    [{ robots: 0 }, "robots must be an integer from 1 to 268435456 in the vector model, got 0"],
+    [{ robots: 2.5 }, "robots must be an integer"],
+    [{ words: 0 }, "words must be an integer from 1 to 2048 in the vector model, got 0"],
+    [{ words: VECTOR_WORDS_MAX + 1 }, "words must be an integer"],
+    [{ copies: 11 }, "copies must be an integer from 1 to 10 in the vector model, got 11"],
+    [{ loss: 1 }, "loss must be at least 0 and less than 1 in the vector model, got 1"],
+    [{ loss: Number.NaN }, "loss must be at least 0 and less than 1 in the vector model, got NaN"],
+  ])("rejects the options %j", (wrong, problem) => {
     const call = (): unknown => simulateVector({ ...good, ...wrong });
     expect(call).toThrow(UserError);
     expect(call).toThrow(problem);
   });
 
-  test("refuses more robots than memory holds, and says how much they need", () => {
+  test("rejects a cluster that does not fit in memory and reports the required size", () => {
     const options = { ...good, robots: 100_000_000, loss: 0.1 };
     expect(() => simulateVector(options, 2 ** 30)).toThrow(
-      "100000000 robots with 64 words need 3.9 GB, and 1.0 GB are free: ask for fewer",
+      "100000000 robots with 64 words need 3.9 GB, but only 1.0 GB is free: use fewer robots or words",
     );
     expect(vectorBytes(options) / 2 ** 30).toBeCloseTo(3.91, 2);
   });
@@ -174,7 +170,7 @@ describe("before any work", () => {
 
 const LOSSES: readonly LossOf[] = ["messages", "updates"];
 
-test.each(LOSSES)("a loss of %s is a plan that the fault layer takes", (lossOf) => {
+test.each(LOSSES)("lossPlan for %s has one loss rule, or none at rate 0", (lossOf) => {
   expect(lossPlan(0, lossOf).rules).toEqual([]);
   expect(lossPlan(0.25, lossOf).rules).toMatchObject([{ kind: "loss", rate: 0.25 }]);
 });

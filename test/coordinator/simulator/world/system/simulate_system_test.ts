@@ -1,11 +1,10 @@
 /**
- * Goal: any system lives in the simulated world with all its faults; what is wrong with one is found,
- * shrunk to little, and comes again from its scenario.
+ * Tests that a bug in a custom system is found, shrunk and reproduced, using the example counter.
  */
 import { describe, expect, test } from "vitest";
 
 import { shrink } from "../../../../../coordinator/simulator/experiment/shrink.ts";
-import { answered } from "../../../../../coordinator/simulator/experiment/shrinking.ts";
+import { driveSync } from "../../../../../coordinator/simulator/experiment/shrinking.ts";
 import {
   DEFAULT_SCENARIO,
   type Scenario,
@@ -18,46 +17,46 @@ import { runs } from "../../../../support/runs.ts";
 
 const SEEDS = runs(200, 5000);
 
-const sound = simulateSystem(counterSystem(true));
-const forgetful = simulateSystem(counterSystem(false));
+const persistent = simulateSystem(counterSystem(true));
+const inMemory = simulateSystem(counterSystem(false));
 
 function scenarioOf(seed: number): Scenario {
   return swarmScenario({ ...DEFAULT_SCENARIO, robots: 2 + (seed % 5) }, String(seed));
 }
 
-describe("a sound counter", () => {
-  test("loses no addition, whatever faults strike", () => {
-    let deaths = 0;
+describe("persistent counter", () => {
+  test("loses no additions under random faults", () => {
+    let restarts = 0;
     for (let seed = 1; seed <= SEEDS; seed++) {
       const scenario = scenarioOf(seed);
-      const { violations, rounds, generations } = sound(scenario);
+      const { violations, rounds, generations } = persistent(scenario);
       expect(violations, `seed ${seed}`).toEqual([]);
       expect(rounds).toBeLessThanOrEqual(scenario.convergenceRoundsMax);
-      deaths += generations - scenario.robots;
+      restarts += generations - scenario.robots;
     }
-    expect(deaths).toBeGreaterThan(SEEDS / 4);
+    expect(restarts).toBeGreaterThan(SEEDS / 4);
   });
 
-  test("takes the same steps for the same seed, and others for another", () => {
-    expect(sound(scenarioOf(3))).toEqual(sound(scenarioOf(3)));
-    expect(sound({ ...scenarioOf(3), seed: "4" }).traceHash).not.toBe(
-      sound(scenarioOf(3)).traceHash,
+  test("is deterministic per seed and differs between seeds", () => {
+    expect(persistent(scenarioOf(3))).toEqual(persistent(scenarioOf(3)));
+    expect(persistent({ ...scenarioOf(3), seed: "4" }).traceHash).not.toBe(
+      persistent(scenarioOf(3)).traceHash,
     );
   });
 });
 
-test("a counter that forgets when it dies is found, shrunk and replayed", () => {
+test("finds, shrinks and replays the data loss of a non-persistent counter", () => {
   const failing = Array.from({ length: SEEDS }, (_, i) => scenarioOf(i + 1)).find(
-    (scenario) => forgetful(scenario).violations.length > 0,
+    (scenario) => inMemory(scenario).violations.length > 0,
   )!;
-  const { scenario, violation } = answered(shrink(failing), (each) => forgetful(each))!;
+  const { scenario, violation } = driveSync(shrink(failing), (each) => inMemory(each))!;
   expect(violation.checker).toBe("every_addition_counts");
   expect(scenario.robots).toBeLessThanOrEqual(2);
   expect(scenario.plan.rules).toHaveLength(1);
 
   const steps: SimulationStep[] = [];
-  const again = forgetful(scenario, { recorder: (step) => steps.push(step) });
+  const again = inMemory(scenario, { recorder: (step) => steps.push(step) });
   expect(again.violations[0]).toEqual(violation);
   expect(steps.filter(({ kind }) => kind === "operated")).toHaveLength(1);
-  expect(sound(scenario).violations).toEqual([]);
+  expect(persistent(scenario).violations).toEqual([]);
 });

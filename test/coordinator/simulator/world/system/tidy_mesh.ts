@@ -1,24 +1,27 @@
 /**
- * The mesh of the simulated world, of which it is also demanded that nothing is left of deletions and of lives that
- * have ended. That takes a while: `hearsay sim --system test/coordinator/simulator/world/system/tidy_mesh.ts --gossip-ms 2000`.
+ * A variant of the simulated mesh that also requires tombstones and old generations to be
+ * garbage-collected. Collection takes time, so run it with
+ * `hearsay sim --system FILE --gossip-ms 2000`.
  *
  * @module
  */
-import {
+import meshSystem, {
   type MeshNode,
-  meshSystem,
 } from "../../../../../coordinator/simulator/world/system/mesh_system.ts";
-import { isEndedGenerations } from "../../../../../robots/crdt/lives.ts";
+import { isEndedGenerations } from "../../../../../robots/crdt/generations.ts";
 
-/** Shares of a node in a counter: that of its present life, and one that nobody had to take over. */
-const SHARES_MAX = 2;
+/**
+ * Maximum counter contributions per node: the current generation's, plus one that did not need
+ * merging.
+ */
+const CONTRIBUTIONS_MAX = 2;
 
-export const tidyMesh: typeof meshSystem = {
+const tidyMesh: typeof meshSystem = {
   ...meshSystem,
   converged: (nodes) => meshSystem.converged(nodes) && leftovers(nodes).length === 0,
 };
 
-/** What is left that must go. */
+/** Returns the origins and keys that should have been garbage-collected. */
 export function leftovers(nodes: readonly MeshNode[]): string[] {
   const generations = new Set(nodes.map(({ core }) => core.state.node));
   return nodes.flatMap(({ core: { state } }) => {
@@ -32,7 +35,7 @@ export function leftovers(nodes: readonly MeshNode[]): string[] {
       ),
       ...nodes.flatMap(({ core }) => {
         const { id } = core.membership.self;
-        return keys.filter((key) => key.includes(`\0${id}.`)).slice(SHARES_MAX);
+        return keys.filter((key) => key.includes(`\0${id}.`)).slice(CONTRIBUTIONS_MAX);
       }),
     ];
   });

@@ -1,19 +1,15 @@
 /**
- * Goal: docs/playground.html works from disk in a real browser, and what it shows is what `hearsay sim` does
- * with the command that stands on it.
+ * Tests that docs/playground.html works from disk in a real browser and shows the same run as the
+ * `hearsay sim` command it displays.
  */
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
+import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
-import {
-  type Chromium,
-  openWatched,
-  startChromium,
-  type WatchedPage,
-} from "../../../../tools/chromium.ts";
+import { openWatched, startChromium, type WatchedPage } from "../../../../tools/chromium.ts";
 import { eventually } from "../../../support/eventually.ts";
 
 const ROOT = join(import.meta.dirname, "../../../..");
@@ -25,7 +21,7 @@ interface SimReport {
   readonly violations: readonly unknown[];
 }
 
-let browser: Chromium;
+let browser: Browser;
 beforeAll(async () => {
   browser = await startChromium();
 });
@@ -38,7 +34,7 @@ async function open(settings: string): Promise<WatchedPage> {
   return watched;
 }
 
-/** Runs the command as somebody who has copied it. */
+/** Runs a command copied from the page in a shell. */
 async function inTerminal(command: string): Promise<SimReport> {
   const line = command.replace(/^npx hearsay/, '"$NODE" bin/hearsay.mjs');
   const env = { ...process.env, NODE: process.execPath };
@@ -47,14 +43,14 @@ async function inTerminal(command: string): Promise<SimReport> {
   return JSON.parse(stdout) as SimReport;
 }
 
-describe("the playground", () => {
+describe("playground", () => {
   it.each([
     "seed=7",
     "seed=it's&robots=20&words=9&fanout=2&exchange=pull&loss=30&duplicate=20&delayMs=35",
     "robots=12&words=3&cut=100-700&kill=r3:150-400&kill=r9:200-&exchange=push&delayMs=0",
     "robots=300&words=2&seed=3&loss=10",
     "robots=20&words=20&finding=merkle&loss=10&cut=100-400",
-  ])("shows the run that its command makes: %s", async (settings) => {
+  ])("produces the same trace as its displayed command: %s", async (settings) => {
     const { page, errors } = await open(settings);
     const command = (await page.textContent("#command"))!;
     const report = await inTerminal(command);
@@ -65,7 +61,7 @@ describe("the playground", () => {
     expect(errors).toEqual([]);
   });
 
-  it("begins with one robot that knows the word, and ends with all", async () => {
+  it("shows the word spreading from one robot to all ten", async () => {
     const { page, errors } = await open("robots=10&lesson=1");
     await page.click("#play");
     await page.keyboard.press("Home");
@@ -75,8 +71,8 @@ describe("the playground", () => {
     expect(errors).toEqual([]);
   });
 
-  it("tells what is in a message that one clicks", async () => {
-    // Two robots face each other, so what they say passes the middle of the ring.
+  it("shows a message's content when it is clicked", async () => {
+    // With two robots, every message crosses the center of the ring.
     const { page, errors } = await open("robots=2&delayMs=100");
     await page.click("#play");
     await page.keyboard.press("Home");
@@ -91,7 +87,7 @@ describe("the playground", () => {
     expect(errors).toEqual([]);
   });
 
-  it("keeps what has happened when somebody cuts the network now", async () => {
+  it("starts, heals and undoes a partition at the playback position", async () => {
     const { page } = await open("robots=20&delayMs=20");
     await page.click("#play");
     await page.keyboard.press("PageDown");
@@ -99,7 +95,7 @@ describe("the playground", () => {
     await page.click("#cut");
     await eventually(async () => (await page.textContent("#trace")) !== before);
     expect(await page.evaluate("location.hash")).toMatch(/&cut=\d+-$/);
-    expect(await page.textContent("#cut")).toBe("Heal the cut");
+    expect(await page.textContent("#cut")).toBe("Heal partition");
     await page.keyboard.press("PageDown");
     await page.click("#cut");
     expect(await page.evaluate("location.hash")).toMatch(/&cut=\d+-\d+$/);
@@ -107,20 +103,20 @@ describe("the playground", () => {
     await eventually(async () => (await page.textContent("#trace")) === before);
   });
 
-  it("stands still while somebody explains, and forgets a cut that is taken back at once", async () => {
+  it("stays paused on edits and discards a partition that is healed immediately", async () => {
     const { page } = await open("robots=20");
     await page.click("#play");
-    const shown = await page.textContent("#seconds");
+    const pausedAt = await page.textContent("#seconds");
     const before = await page.textContent("#trace");
     await page.click("#cut");
     await eventually(async () => (await page.textContent("#trace")) !== before);
     await page.click("#cut");
     expect(await page.evaluate("location.hash")).not.toContain("cut");
     await eventually(async () => (await page.textContent("#trace")) === before);
-    expect(await page.textContent("#seconds")).toBe(shown);
+    expect(await page.textContent("#seconds")).toBe(pausedAt);
   });
 
-  it("has the lesson, the ring and the buttons on the screen of a phone together", async () => {
+  it("fits the lesson, ring and buttons on a phone screen", async () => {
     const viewport = { width: 375, height: 812 };
     const { page, errors } = await openWatched(browser, { viewport });
     await page.goto(PAGE);
@@ -135,26 +131,26 @@ describe("the playground", () => {
     expect(errors).toEqual([]);
   });
 
-  it("tells of a robot in the run in which somebody looks at it", async () => {
+  it("describes the selected robot from the focused side-by-side run", async () => {
     const { page, errors } = await open("seed=2&exchange=all");
     await page.click("#play");
     await page.keyboard.press("Home");
     for (let round = 0; round < 3; round++) await page.keyboard.press("PageDown");
-    const told: (string | null)[] = [];
+    const descriptions: (string | null)[] = [];
     for (const ring of [1, 3]) {
       await page.evaluate(`document.querySelector("#rings > :nth-child(${ring}) canvas").focus()`);
       await page.keyboard.press("ArrowDown");
       await page.keyboard.press("ArrowUp");
-      told.push(await page.textContent("#about"));
+      descriptions.push(await page.textContent("#about"));
     }
-    expect(told).toEqual([
+    expect(descriptions).toEqual([
       "push: r10 is up and knows 0 of 1 words.",
       "push-pull: r10 is up and knows 1 of 1 words.",
     ]);
     expect(errors).toEqual([]);
   });
 
-  it("says that a large run takes a while, and leaves it for the next link", async () => {
+  it("shows a busy status for a large run and cancels the run when the URL changes", async () => {
     const { page, errors } = await openWatched(browser);
     await page.goto(`${PAGE}#robots=1000&words=100&finding=all&loss=50`);
     await eventually(async () => (await page.textContent("#status")) === "Simulating…");

@@ -1,5 +1,5 @@
 /**
- * Robots played by hand, for tests of checkers: what they know, say and show is whatever a test wants.
+ * Fake robots and message builders for checker tests.
  *
  * @module
  */
@@ -7,19 +7,19 @@ import type {
   Checker,
   RobotView,
   SecretMessage,
-  Truth,
+  GroundTruth,
 } from "../../../../coordinator/simulator/invariants/checker.ts";
 import { Bitset } from "../../../../robots/crdt/bitset.ts";
 import type { IndexedValue } from "../../../../robots/crdt/write_once_map.ts";
 import { type RobotId, robotId } from "../../../../robots/engine/ids.ts";
 
-/** The true word at an index. */
+/** Returns the secret's word at `index`. */
 export function wordAt(index: number): Uint8Array {
   return new TextEncoder().encode(`word${index} `);
 }
 
-/** Three robots, eight words; push-pull with one peer at a tick. */
-export function truth(changed: Partial<Truth> = {}): Truth {
+/** Returns the default test settings: three robots, eight words, push-pull with fanout 1. */
+export function truth(overrides: Partial<GroundTruth> = {}): GroundTruth {
   return {
     robots: 3,
     words: Array.from({ length: 8 }, (_, index) => wordAt(index)),
@@ -28,12 +28,12 @@ export function truth(changed: Partial<Truth> = {}): Truth {
     quietMs: 100,
     inboxMax: 4,
     updateBytesMax: 1000,
-    ...changed,
+    ...overrides,
   };
 }
 
-/** A robot that knows what it is told. */
-export class Actor implements RobotView {
+/** A robot view whose state is set directly by the test. */
+export class FakeRobot implements RobotView {
   readonly index: number;
   readonly id: RobotId;
   generation = 1;
@@ -59,34 +59,33 @@ export class Actor implements RobotView {
     }
   }
 
-  /** Has these bytes at an index from now on, or none, whatever it says it knows. */
-  hold(index: number, bytes: Uint8Array | undefined): void {
+  /** Sets or deletes the stored bytes of a word without updating `known`. */
+  setBytes(index: number, bytes: Uint8Array | undefined): void {
     if (bytes === undefined) this.#bytes.delete(index);
     else this.#bytes.set(index, bytes);
   }
 
-  /** Knows just these from now on. */
-  become(...indexes: readonly number[]): void {
+  /** Replaces the robot's words. */
+  resetTo(...indexes: readonly number[]): void {
     this.known = setOf(indexes, this.known.size);
     this.#bytes.clear();
     this.learn(...indexes);
   }
 }
 
-/** A set of indexes. */
 export function setOf(indexes: readonly number[], size = 8): Bitset {
   const set = new Bitset(size);
   for (const index of indexes) set.add(index);
   return set;
 }
 
-/** True words, as an update carries them. */
+/** Builds an update from the secret's words at `indexes`. */
 export function entriesOf(...indexes: readonly number[]): IndexedValue[] {
   return indexes.map((index) => ({ index, value: wordAt(index) }));
 }
 
-/** A message of the robot at `from`; it says nothing unless told otherwise. */
-export function said(from: number, content: Partial<SecretMessage> = {}): SecretMessage {
+/** Builds a message from the robot at index `from`; empty by default. */
+export function messageFrom(from: number, content: Partial<SecretMessage> = {}): SecretMessage {
   return {
     from: robotId(`r${from + 1}`),
     generation: 1,
@@ -100,15 +99,20 @@ export function said(from: number, content: Partial<SecretMessage> = {}): Secret
   };
 }
 
-/** `robot` takes in a message that brings these words, and learns them. */
-export function brings(checker: Checker, robot: Actor, words: readonly number[], atMs = 0): void {
-  const message = said((robot.index + 1) % 3, { update: entriesOf(...words) });
+/** Delivers and merges an update with `words`, calling the checker's hooks. */
+export function deliverWords(
+  checker: Checker,
+  robot: FakeRobot,
+  words: readonly number[],
+  atMs = 0,
+): void {
+  const message = messageFrom((robot.index + 1) % 3, { update: entriesOf(...words) });
   checker.receiving?.(robot, message, atMs);
   robot.learn(...words);
   checker.received?.(robot, message, atMs);
 }
 
-/** What a checker has found, one line each. */
-export function linesOf(checker: Pick<Checker, "violations">): string[] {
+/** Returns the messages of a checker's violations. */
+export function violationMessages(checker: Pick<Checker, "violations">): string[] {
   return checker.violations.map(({ what }) => what);
 }

@@ -1,11 +1,11 @@
 /**
- * Passes the steps of a run to the checkers, and collects their violations.
+ * Dispatches the steps of a run to checkers and collects their violations.
  *
  * @module
  */
 import type { Checker, ClaimResult, RobotView, SecretMessage, Violation } from "./checker.ts";
 
-/** Violations of one run that are reported. */
+/** Maximum number of violations reported per run. */
 export const VIOLATIONS_MAX = 16;
 
 type Hook = Exclude<keyof Checker, "name" | "violations">;
@@ -13,16 +13,15 @@ type Hook = Exclude<keyof Checker, "name" | "violations">;
 type With<H extends Hook, V, S> = Checker<V, S> & Required<Pick<Checker<V, S>, H>>;
 
 /**
- * Calls each hook of each checker, in the order of the checkers. The most frequent hooks have a
- * call site for each checker: then the engine always sees the same class there and calls it
- * directly, which takes half the time of a loop.
+ * Calls each hook on every checker, in order. The hottest hooks are unrolled to keep each call site
+ * monomorphic, which is twice as fast as a loop.
  */
-export class Watch<View = RobotView, Sent = SecretMessage> implements Required<
+export class CheckerSet<View = RobotView, Sent = SecretMessage> implements Required<
   Omit<Checker<View, Sent>, "name">
 > {
   readonly #checkers: readonly Checker<View, Sent>[];
   readonly #lists: readonly (readonly Violation[])[];
-  /** How many violations of each checker are in {@linkcode violations} already. */
+  /** Number of violations already copied from each checker to {@linkcode violations}. */
   readonly #taken: number[];
   readonly #violations: Violation[] = [];
   readonly #ticking: readonly With<"ticking", View, Sent>[];
@@ -31,16 +30,16 @@ export class Watch<View = RobotView, Sent = SecretMessage> implements Required<
   readonly #received: readonly With<"received", View, Sent>[];
   readonly #sent: readonly With<"sent", View, Sent>[];
 
-  /** @param checkers Each has one list of violations for good, to which it adds what it finds. */
+  /** @param checkers Each checker must append to its `violations` array and never replace it. */
   constructor(checkers: readonly Checker<View, Sent>[]) {
     this.#checkers = checkers;
     this.#lists = checkers.map(({ violations }) => violations);
     this.#taken = checkers.map(() => 0);
-    this.#ticking = having(checkers, "ticking");
-    this.#ticked = having(checkers, "ticked");
-    this.#receiving = having(checkers, "receiving");
-    this.#received = having(checkers, "received");
-    this.#sent = having(checkers, "sent");
+    this.#ticking = withHook(checkers, "ticking");
+    this.#ticked = withHook(checkers, "ticked");
+    this.#receiving = withHook(checkers, "receiving");
+    this.#received = withHook(checkers, "received");
+    this.#sent = withHook(checkers, "sent");
   }
 
   /** Whether there is a violation. Cheap enough to be called after every event. */
@@ -49,7 +48,7 @@ export class Watch<View = RobotView, Sent = SecretMessage> implements Required<
     return false;
   }
 
-  /** The first {@linkcode VIOLATIONS_MAX} violations, in order of time. */
+  /** The first {@linkcode VIOLATIONS_MAX} violations, in chronological order. */
   get violations(): readonly Violation[] {
     const fresh: Violation[] = [];
     for (const [i, list] of this.#lists.entries()) {
@@ -152,7 +151,7 @@ export class Watch<View = RobotView, Sent = SecretMessage> implements Required<
   }
 }
 
-function having<H extends Hook, V, S>(
+function withHook<H extends Hook, V, S>(
   checkers: readonly Checker<V, S>[],
   hook: H,
 ): readonly With<H, V, S>[] {

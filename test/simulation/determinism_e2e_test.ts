@@ -1,9 +1,8 @@
 /**
- * Goal: a seed decides everything. The same one gives the same steps again, in another process, in
- * any number of threads, watched or not, as objects or as bytes; and where two runs differ, one is
- * told where.
+ * Tests that a seed produces the same trace across processes, thread counts, observers and message
+ * encodings.
  *
- * `HEARSAY_SEEDS=10000 npx vitest run test/simulation/determinism_test.ts` takes more seeds.
+ * To test more seeds: `HEARSAY_SEEDS=10000 npx vitest run test/simulation/determinism_e2e_test.ts`.
  */
 import { execFile } from "node:child_process";
 import { fileURLToPath } from "node:url";
@@ -20,8 +19,8 @@ import { runs } from "../support/runs.ts";
 
 const SEEDS = Number(process.env["HEARSAY_SEEDS"] ?? runs(60, 300));
 
-/** Ten thousand seeds in five ways, on a busy machine. */
-const PATIENCE_MS = 600_000;
+/** Long enough for 10,000 seeds on a busy machine. */
+const TIMEOUT_MS = 600_000;
 
 /** Enough for hashes of 10,000 seeds, 19 bytes each. */
 const OUTPUT_BYTES_MAX = 16 * 1024 * 1024;
@@ -34,7 +33,7 @@ let hashes: string[];
 
 beforeAll(() => {
   hashes = hashesOf(SEEDS);
-}, PATIENCE_MS);
+}, TIMEOUT_MS);
 
 async function hashesOfProcess(): Promise<string[]> {
   const { stdout } = await promisify(execFile)(process.execPath, [PROGRAM, String(SEEDS)], {
@@ -43,62 +42,62 @@ async function hashesOfProcess(): Promise<string[]> {
   return JSON.parse(stdout) as string[];
 }
 
-/** The first seed whose hashes differ; undefined when none does. */
-function firstOther(others: readonly string[]): number | undefined {
+/** Returns the first seed whose hash differs from the baseline, if any. */
+function firstMismatch(others: readonly string[]): number | undefined {
   expect(others).toHaveLength(SEEDS);
   const index = hashes.findIndex((hash, i) => hash !== others[i]);
   return index < 0 ? undefined : index + 1;
 }
 
-describe("the same seed takes the same steps", () => {
-  test("and another seed takes others", () => {
+describe("trace hash", () => {
+  test("differs between seeds", () => {
     expect(new Set(hashes).size).toBe(SEEDS);
   });
 
   test(
-    "a second time",
+    "is identical when a seed is run twice",
     () => {
-      expect(firstOther(hashesOf(SEEDS))).toBeUndefined();
+      expect(firstMismatch(hashesOf(SEEDS))).toBeUndefined();
     },
-    PATIENCE_MS,
+    TIMEOUT_MS,
   );
 
   test(
-    "in two other processes",
+    "is identical in separate processes",
     async () => {
       const [one, other] = await Promise.all([hashesOfProcess(), hashesOfProcess()]);
-      expect(firstOther(one)).toBeUndefined();
-      expect(firstOther(other)).toBeUndefined();
+      expect(firstMismatch(one)).toBeUndefined();
+      expect(firstMismatch(other)).toBeUndefined();
     },
-    PATIENCE_MS,
+    TIMEOUT_MS,
   );
 
   test(
-    "when every message is encoded",
+    "is unchanged when every message is encoded",
     () => {
-      expect(firstOther(hashesOf(SEEDS, { wire: true }))).toBeUndefined();
+      expect(firstMismatch(hashesOf(SEEDS, { wire: true }))).toBeUndefined();
     },
-    PATIENCE_MS,
+    TIMEOUT_MS,
   );
 
   test(
-    "when nobody watches",
+    "is unchanged when checkers are disabled",
     () => {
-      expect(firstOther(hashesOf(SEEDS, { checked: false }))).toBeUndefined();
+      expect(firstMismatch(hashesOf(SEEDS, { checked: false }))).toBeUndefined();
     },
-    PATIENCE_MS,
+    TIMEOUT_MS,
   );
 
   test(
-    "when every step is recorded",
+    "is unchanged when every step is recorded",
     () => {
-      expect(firstOther(hashesOf(SEEDS, { recorder }))).toBeUndefined();
+      expect(firstMismatch(hashesOf(SEEDS, { recorder }))).toBeUndefined();
     },
-    PATIENCE_MS,
+    TIMEOUT_MS,
   );
 
   test(
-    "on one thread and on three",
+    "is identical with one thread and with three",
     async () => {
       const series = { base: DEFAULT_SCENARIO, swarm: { fixed: [] } };
       const seeds = { first: 1, last: SEEDS };
@@ -108,14 +107,14 @@ describe("the same seed takes the same steps", () => {
       expect(three.tally.traceHash).toBe(one.tally.traceHash);
       expect(three.tally.toData()).toEqual(one.tally.toData());
     },
-    PATIENCE_MS,
+    TIMEOUT_MS,
   );
 });
 
-describe("a run that goes another way", () => {
+describe("divergence reporting", () => {
   const scenario = { ...DEFAULT_SCENARIO, robots: 3, words: 6, convergenceRoundsMax: 60 };
 
-  test("is told by the first step that is another", () => {
+  test("identifies a skipped tick as the first differing step", () => {
     const skipping = { ...scenario, skippedTicks: [{ robot: 1, tick: 2 }] };
     const steps = recordRun(scenario).steps;
     const others = recordRun(skipping).steps;
@@ -128,7 +127,7 @@ describe("a run that goes another way", () => {
     expect(simulate(skipping).traceHash).not.toBe(simulate(scenario).traceHash);
   });
 
-  test("is not there when nothing is another", () => {
+  test("finds no difference between identical scenarios", () => {
     expect(firstDifference(scenario, { ...scenario })).toBeUndefined();
     expect(firstDifference(scenarioOfSeed(6), scenarioOfSeed(6))).toBeUndefined();
   });

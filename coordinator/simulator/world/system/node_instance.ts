@@ -1,8 +1,9 @@
 /**
- * One incarnation of a node of a {@linkcode System}, and its connection to the world.
+ * Connects one running node of a {@linkcode System} to the simulator.
  *
  * @module
  */
+import { InvalidValueError } from "../../../../robots/errors.ts";
 import type { RobotId } from "../../../../robots/engine/ids.ts";
 import { emptyDraft, type Message } from "../../../../robots/engine/message.ts";
 import type { Random } from "../../../../robots/engine/random.ts";
@@ -11,16 +12,16 @@ import type { Disk } from "../../../../robots/storage/disk_contract.ts";
 import type { Actor, WorldEffects } from "../population.ts";
 import type { System, SystemNode, SystemEnvironment } from "./system.ts";
 
-/** When a run begins, by clocks that are right: 1 January 2026. */
+/** Wall-clock time at the start of every run: January 1, 2026. */
 const EPOCH_MS = Date.UTC(2026, 0);
 
-/** Hears what nodes do. */
+/** Callbacks for node activity. */
 export interface LifecycleListener<Operation, Node> {
-  operated(index: number, node: Node, operation: Operation, result: unknown): void;
-  stepped(index: number, node: Node): void;
+  afterOperation(index: number, node: Node, operation: Operation, result: unknown): void;
+  afterStep(index: number, node: Node): void;
 }
 
-export interface SystemGenerationOptions<M, Operation, Node extends SystemNode<M, Operation>> {
+export interface NodeInstanceOptions<M, Operation, Node extends SystemNode<M, Operation>> {
   readonly system: System<M, Operation, Node>;
   readonly listener: LifecycleListener<Operation, Node>;
   readonly index: number;
@@ -28,47 +29,44 @@ export interface SystemGenerationOptions<M, Operation, Node extends SystemNode<M
   readonly ids: readonly RobotId[];
   readonly disk: Disk;
   readonly random: Random;
-  /** True time since the run began. */
+  /** Returns the virtual time since the start of the run, unaffected by clock faults. */
   readonly trueMs: () => number;
-  /** All nodes together. */
+  /** Cluster-wide state. */
   readonly group: { readonly healed: boolean; readonly converged: boolean };
 }
 
-/** Messages of a system are sent as updates. */
-export class SystemGeneration<M, Operation, Node extends SystemNode<M, Operation>> implements Actor<
+/** Adapts a node to the {@linkcode Actor} interface. Its messages travel in the `update` field. */
+export class NodeInstance<M, Operation, Node extends SystemNode<M, Operation>> implements Actor<
   undefined,
   M
 > {
-  /** Absent before it has begun. */
+  /** `undefined` until the node has started. */
   node: Node | undefined;
-  readonly #options: SystemGenerationOptions<M, Operation, Node>;
-  /** What its wall clock showed last. */
+  readonly #options: NodeInstanceOptions<M, Operation, Node>;
+  /** Latest reading of the node's wall clock. */
   #wallMs = 0;
   #sent = 0;
   #isDone = false;
 
-  constructor(options: SystemGenerationOptions<M, Operation, Node>) {
+  constructor(options: NodeInstanceOptions<M, Operation, Node>) {
     this.#options = options;
   }
 
   start(nowMs: number, effects: WorldEffects<undefined, M>): void {
     this.#wallMs = nowMs;
     this.node = this.#options.system.create(this.#environment(effects));
-    this.#stepped();
+    this.#afterStep();
   }
 
-  /**
-   * While there are faults, a client sends an operation; afterwards, checks whether all nodes
-   * agree.
-   */
+  /** Executes a client operation during the fault phase; afterward, checks for convergence. */
   tick(nowMs: number, random: Random, effects: Effects<undefined, M>): void {
     this.#wallMs = nowMs;
     const { system, listener, index, group } = this.#options;
     if (!group.healed) {
       const operation = system.operation(random);
       const result = this.node!.operate(operation);
-      listener.operated(index, this.node!, operation, result);
-      this.#stepped();
+      listener.afterOperation(index, this.node!, operation, result);
+      this.#afterStep();
     } else if (!this.#isDone && group.converged) {
       this.#isDone = true;
       effects.event({ kind: "converged" });
@@ -79,7 +77,7 @@ export class SystemGeneration<M, Operation, Node extends SystemNode<M, Operation
   receive({ from, update }: Message<undefined, M>, nowMs: number): void {
     this.#wallMs = nowMs;
     this.node!.receive(update!, from);
-    this.#stepped();
+    this.#afterStep();
   }
 
   #environment(effects: WorldEffects<undefined, M>): SystemEnvironment<M> {
@@ -96,7 +94,7 @@ export class SystemGeneration<M, Operation, Node extends SystemNode<M, Operation
         effects.after(delayMs, (nowMs) => {
           this.#wallMs = nowMs;
           action();
-          this.#stepped();
+          this.#afterStep();
         }),
       send: (to, message) => this.#send(to, message, effects),
     };
@@ -105,14 +103,15 @@ export class SystemGeneration<M, Operation, Node extends SystemNode<M, Operation
   #send(to: string, update: M, effects: Effects<undefined, M>): void {
     const { ids, index, generation } = this.#options;
     const position = ids.indexOf(to as RobotId);
-    if (position < 0) throw new Error(`${ids[index]} cannot send to ${to}: there is no such node`);
+    if (position < 0)
+      throw new InvalidValueError(`cannot send from ${ids[index]} to ${to}: unknown node`);
     if (position === index) return;
     this.#sent += 1;
     const header = { from: ids[index]!, generation, seq: this.#sent };
     effects.send(ids[position]!, { ...emptyDraft(), ...header, update }, position);
   }
 
-  #stepped(): void {
-    this.#options.listener.stepped(this.#options.index, this.node!);
+  #afterStep(): void {
+    this.#options.listener.afterStep(this.#options.index, this.node!);
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Goal: a sweep says the same with any number of threads, and loses nothing when it is stopped or a
- * thread dies. Real threads, a simulator that does what the test wants.
+ * Tests that sweep results do not depend on the thread count and survive aborts and worker crashes.
+ * Uses real threads with a fake simulator.
  */
 import { expect, test } from "vitest";
 
@@ -23,7 +23,7 @@ function fakeSweep(
   return sweep({ simulator: FAKE_SIMULATOR, ...options });
 }
 
-test("gives the same with one thread and with four, and as a loop would", async () => {
+test("matches a sequential loop with one thread and with four", async () => {
   const seeds = { first: 3, last: 903 };
   const failing = [700, 5, 904];
   const one = await fakeSweep({ series: series({ failing }), seeds, jobs: 1 });
@@ -41,7 +41,7 @@ test("gives the same with one thread and with four, and as a loop would", async 
   expect(four).not.toHaveProperty("died");
 });
 
-test("draws each seed's faults when it is a swarm, and leaves alone what is fixed", async () => {
+test("generates faults per seed in swarm mode and preserves fixed settings", async () => {
   const seeds = { first: 1, last: 30 };
   const fixed = ["exchange"] as const;
   const { base } = series();
@@ -55,7 +55,7 @@ test("draws each seed's faults when it is a swarm, and leaves alone what is fixe
   expect(tally.rules.size).toBeGreaterThan(20);
 });
 
-test("runs one seed of any text", async () => {
+test("runs a single non-numeric seed", async () => {
   const seeds = { first: 1, last: 1 };
   const { tally } = await fakeSweep({ series: { ...series(), seed: "9 x" }, seeds, jobs: 3 });
   const scenario = { ...series().base, seed: "9 x" };
@@ -64,7 +64,7 @@ test("runs one seed of any text", async () => {
   expect(tally.toData()).toEqual(loop.toData());
 });
 
-test("takes an exception as a violation and goes on", async () => {
+test("reports an exception as a violation and continues with the next seed", async () => {
   const seeds = { first: 1, last: 20 };
   const { tally } = await fakeSweep({ series: series({ throwAt: 7 }), seeds, jobs: 2 });
   expect(tally.runs).toBe(20);
@@ -73,27 +73,27 @@ test("takes an exception as a violation and goes on", async () => {
     atMs: 0,
     robot: -1,
     what: expect.stringMatching(
-      /^nothing must be thrown: RangeError: no such luck \(\w+\.ts:\d+\)$/,
+      /^uncaught exception: RangeError: scripted failure \(\w+\.ts:\d+\)$/,
     ),
   };
   expect(tally.found).toEqual([{ seed: "7", violation }]);
 });
 
-test("tells how far it is", async () => {
-  const told: number[] = [];
+test("reports monotonically increasing progress", async () => {
+  const progress: number[] = [];
   const seeds = { first: 1, last: 40 };
   await fakeSweep({
     series: series({ busyMs: 20 }),
     seeds,
     jobs: 2,
-    onProgress: ({ done }) => told.push(done),
+    onProgress: ({ done }) => progress.push(done),
   });
-  expect(told).toEqual(told.toSorted((a, b) => a - b));
-  expect(told.some((done) => done > 0 && done < 40)).toBe(true);
-  expect(told.at(-1)).toBe(40);
+  expect(progress).toEqual(progress.toSorted((a, b) => a - b));
+  expect(progress.some((done) => done > 0 && done < 40)).toBe(true);
+  expect(progress.at(-1)).toBe(40);
 });
 
-test("stopped, it has a whole beginning and says where to go on", async () => {
+test("returns a contiguous prefix of seeds and the next seed when aborted", async () => {
   const abort = new AbortController();
   const seeds = { first: 10, last: 100_000 };
   const result = await fakeSweep({
@@ -101,7 +101,7 @@ test("stopped, it has a whole beginning and says where to go on", async () => {
     seeds,
     jobs: 3,
     signal: abort.signal,
-    // So many that the thread with the first seeds has begun, too.
+    // Wait long enough that the worker with the first chunk has started.
     onProgress: ({ done }) => done > 400 && abort.abort(),
   });
   const { tally, next } = result;
@@ -120,13 +120,13 @@ test("stopped, it has a whole beginning and says where to go on", async () => {
   expect(both.runs).toBe(tally.runs + 51);
 });
 
-test("stopped before it begins, it does nothing", async () => {
+test("runs no seeds if the signal is already aborted", async () => {
   const seeds = { first: 1, last: 5 };
   const result = await fakeSweep({ series: series(), seeds, jobs: 2, signal: AbortSignal.abort() });
   expect(result).toMatchObject({ next: 1, tally: { runs: 0 } });
 });
 
-test("ends a thread whose seed takes for ever", async () => {
+test("terminates a hung worker on abort", async () => {
   const abort = new AbortController();
   const result = await fakeSweep({
     series: series({ stuckAt: 2 }),
@@ -139,10 +139,10 @@ test("ends a thread whose seed takes for ever", async () => {
   expect(result).not.toHaveProperty("died");
 });
 
-test("says which seeds a thread had that died, and keeps those before", async () => {
+test("reports the seed range of a crashed worker and keeps earlier results", async () => {
   const seeds = { first: 1, last: 1000 };
   const { died, next, tally } = await fakeSweep({ series: series({ dieAt: 333 }), seeds, jobs: 2 });
-  expect(died).toMatch(/^the worker of seeds 251\.\.375 died at seed 333: it ended$/);
+  expect(died).toMatch(/^the worker for seeds 251\.\.375 crashed at seed 333: worker exited$/);
   expect(next).toBe(251);
   expect(tally.runs).toBe(250);
 });

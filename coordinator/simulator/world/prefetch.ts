@@ -1,0 +1,38 @@
+/**
+ * Prefetches node state for upcoming events. With 100,000 nodes most accesses miss the CPU cache;
+ * issuing the loads back to back lets the misses overlap.
+ *
+ * @module
+ */
+import { EVENT } from "./events.ts";
+import type { InFlight } from "./in_flight.ts";
+import type { Population } from "./population.ts";
+import type { EventBatch } from "./timing_wheel.ts";
+
+/**
+ * Loads the state of the nodes in a batch into the CPU cache.
+ *
+ * @returns A sum that the caller must store, so that the compiler cannot eliminate the loads.
+ */
+export function prefetch(
+  { size, kinds, subjects }: EventBatch,
+  inFlight: Pick<InFlight<unknown, unknown>, "to">,
+  population: Pick<Population<unknown, unknown, unknown>, "prefetchEngine" | "prefetchReplica">,
+): number {
+  let sum = 0;
+  for (let i = 0; i < size; i++) {
+    const kind = kinds[i]!;
+    if (kind > EVENT.arrive) continue;
+    sum += population.prefetchEngine(
+      kind === EVENT.arrive ? inFlight.to(subjects[i]!) : subjects[i]!,
+    );
+  }
+  for (let i = 0; i < size; i++) {
+    const kind = kinds[i]!;
+    if (kind > EVENT.arrive) continue;
+    sum += population.prefetchReplica(
+      kind === EVENT.arrive ? inFlight.to(subjects[i]!) : subjects[i]!,
+    );
+  }
+  return sum;
+}

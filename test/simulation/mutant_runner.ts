@@ -1,0 +1,115 @@
+/**
+ * Mutation test runner. A pool of worker threads simulates each mutant with successive seeds until
+ * a checker fails.
+ *
+ * @module
+ */
+import { Worker } from "node:worker_threads";
+
+import type { ShrunkScenario } from "../../coordinator/simulator/experiment/shrink.ts";
+import type { Edit, Mutant } from "./mutants/mutant.ts";
+
+/** A request to test one mutant. */
+export interface MutantTask {
+  readonly name: string;
+  readonly edits: readonly Edit[];
+  readonly wire: boolean;
+  /** Maximum number of seeds to try, starting at 1. */
+  readonly seeds: number;
+  /** Time limit for shrinking; 0 disables shrinking. */
+  readonly shrinkMs: number;
+}
+
+/** Result of testing one mutant. */
+export interface MutantResult {
+  readonly name: string;
+  /** The first checker that failed; `undefined` if the mutant survived. */
+  readonly checker: string | undefined;
+  /** The violation message, or the reason why there is none. */
+  readonly what: string;
+  /** Number of seeds run. */
+  readonly seeds: number;
+  readonly elapsedMs: number;
+  readonly shrunk?: ShrunkScenario;
+  /**
+   * Number of events in the shrunk run, such as ticks, deliveries and crashes, excluding their
+   * immediate effects.
+   */
+  readonly events?: number;
+}
+
+export interface RunMutantsOptions {
+  readonly seeds: number;
+  readonly jobs: number;
+  readonly shrinkMs?: number;
+  readonly onResult?: (result: MutantResult) => void;
+}
+
+/** A worker that does not respond within this time is assumed to be in an infinite loop. */
+const WORKER_TIMEOUT_MS = 600_000;
+
+/** Runs `tasks` in parallel and returns the results in task order. */
+export async function runMutants(
+  tasks: readonly Omit<MutantTask, "seeds" | "shrinkMs">[],
+  { seeds, jobs, shrinkMs = 0, onResult }: RunMutantsOptions,
+): Promise<MutantResult[]> {
+  const results: MutantResult[] = [];
+  let next = 0;
+  const work = async (): Promise<void> => {
+    let worker = new MutantWorker();
+    while (next < tasks.length) {
+      const number = next++;
+      const result = await worker.run({ ...tasks[number]!, seeds, shrinkMs });
+      results[number] = result;
+      onResult?.(result);
+      if (worker.hasFailed) worker = new MutantWorker();
+    }
+    await worker.end();
+  };
+  await Promise.all(Array.from({ length: Math.min(jobs, tasks.length) }, work));
+  return results;
+}
+
+class MutantWorker {
+  readonly #worker = new Worker(new URL("./mutant_worker.ts", import.meta.url));
+  #settle: (result: MutantResult) => void = () => {};
+  #name = "";
+  hasFailed = false;
+
+  constructor() {
+    this.#worker.on("message", (result: MutantResult) => this.#settle(result));
+    this.#worker.on("error", (error) => this.#fail(String(error)));
+  }
+
+  async run(task: MutantTask): Promise<MutantResult> {
+    this.#name = task.name;
+    const waitMs = WORKER_TIMEOUT_MS + task.shrinkMs;
+    const timer = setTimeout(() => this.#fail(`no response within ${waitMs} ms`), waitMs);
+    try {
+      return await new Promise<MutantResult>((resolve) => {
+        this.#settle = resolve;
+        this.#worker.postMessage(task, []);
+      });
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
+  async end(): Promise<void> {
+    await this.#worker.terminate();
+  }
+
+  #fail(what: string): void {
+    this.hasFailed = true;
+    void this.#worker.terminate();
+    this.#settle({ name: this.#name, checker: undefined, what, seeds: 0, elapsedMs: 0 });
+  }
+}
+
+/** Builds the worker task for a mutant. */
+export function taskOf(
+  { name, wire = false }: Mutant,
+  edits: readonly Edit[],
+): Omit<MutantTask, "seeds" | "shrinkMs"> {
+  return { name, edits, wire };
+}

@@ -1,0 +1,92 @@
+/**
+ * Tests that the simulator's checkers catch injected bugs. For the full run with 10,000 seeds and
+ * shrinking, use `node test/simulation/run_mutants.ts`.
+ */
+import { readFileSync } from "node:fs";
+import { describe, expect, test } from "vitest";
+
+import { runMutants, type MutantResult, taskOf } from "./mutant_runner.ts";
+import { MUTANTS } from "./mutants/all.ts";
+import { applyEdit, editsOf, SETUPS } from "./mutants/mutant.ts";
+import { runs } from "../support/runs.ts";
+
+/** Most mutants are caught within ten seeds; the hardest need a few hundred. */
+const SEEDS = 400;
+
+/** Unmutated code never fails early, so use fewer seeds by default. */
+const BASELINE_SEEDS = runs(60, SEEDS);
+
+/** Sampling interval: only every nth mutant is tested. */
+const EVERY = runs(6, 1);
+
+/** Minimum fraction of mutants that must be caught. */
+const CAUGHT_MIN = 0.99;
+
+/** Limited to two workers because other tests run concurrently. */
+const JOBS = 2;
+
+function source(file: string): string {
+  return readFileSync(new URL(`../../${file}`, import.meta.url), "utf8");
+}
+
+function formatResult({ name, checker, what, seeds }: MutantResult): string {
+  return `${name} (${checker ?? `survived ${seeds} seeds`}: ${what})`;
+}
+
+describe("mutant list", () => {
+  test("has at least 100 mutants with unique names", () => {
+    expect(MUTANTS.length).toBeGreaterThanOrEqual(100);
+    expect(new Set(MUTANTS.map(({ name }) => name)).size).toBe(MUTANTS.length);
+  });
+
+  test("matches each mutant's find text exactly once in the source", () => {
+    for (const mutant of MUTANTS) {
+      expect(mutant.replace, mutant.name).not.toBe(mutant.find);
+      for (const edit of editsOf(mutant)) {
+        expect(() => applyEdit(source(edit.file), edit), mutant.name).not.toThrow();
+      }
+    }
+  });
+
+  test("rejects an edit whose find text is missing or ambiguous", () => {
+    const edit = { file: "a.ts", find: "x", replace: "y" };
+    expect(applyEdit("1 x 2", edit)).toBe("1 y 2");
+    expect(() => applyEdit("x x", edit)).toThrow("a.ts: expected 1 match, got 2");
+    expect(() => applyEdit("", edit)).toThrow("a.ts: expected 1 match, got 0");
+  });
+});
+
+describe("mutation testing", () => {
+  test("finds no violation in unmutated code under any setup or with encoding", async () => {
+    const setups = Object.entries(SETUPS).map(([name, edits]) => ({ name, edits, wire: false }));
+    const wire = { name: "wire", edits: [], wire: true };
+    const found = await runMutants([wire, ...setups], { seeds: BASELINE_SEEDS, jobs: JOBS });
+    expect(found.map(({ checker, seeds }) => [checker, seeds])).toEqual(
+      found.map(() => [undefined, BASELINE_SEEDS]),
+    );
+  });
+
+  test("catches at least 99% of mutants", async () => {
+    const sample = MUTANTS.filter((_, at) => at % EVERY === 0);
+    const tasks = sample.map((mutant) => taskOf(mutant, editsOf(mutant)));
+    const found = await runMutants(tasks, { seeds: SEEDS, jobs: JOBS });
+    const survivors = found.filter(({ checker }) => checker === undefined);
+    const caughtFraction = 1 - survivors.length / found.length;
+    expect(caughtFraction, survivors.map(formatResult).join("; ")).toBeGreaterThanOrEqual(
+      CAUGHT_MIN,
+    );
+  });
+
+  test("shrinks failures to at most 3 robots and 20 events", async () => {
+    const names = ["replica-omits-last-word", "robot-does-not-wait", "claim-loser-writes"];
+    const few = MUTANTS.filter(({ name }) => names.includes(name));
+    const tasks = few.map((mutant) => taskOf(mutant, editsOf(mutant)));
+    const found = await runMutants(tasks, { seeds: SEEDS, jobs: JOBS, shrinkMs: 20_000 });
+    expect(found).toHaveLength(names.length);
+    for (const { name, shrunk, events } of found) {
+      expect(shrunk!.scenario.robots, name).toBeLessThanOrEqual(3);
+      expect(shrunk!.scenario.plan.rules, name).toEqual([]);
+      expect(events, name).toBeLessThanOrEqual(20);
+    }
+  });
+});
