@@ -1,5 +1,6 @@
 /**
- * Limits on the figures of a run, such as `servers.msgs-per-op<30,p50<400`. They are part of the verdict.
+ * Thresholds on run metrics, such as `servers.msgs-per-op<30,p50<400`. An unmet threshold makes the
+ * run invalid.
  *
  * @module
  */
@@ -8,30 +9,32 @@ import { UserError } from "../../robots/platform/user_error.ts";
 
 export type Comparison = "<" | "<=" | ">" | ">=" | "=";
 
-/** One comparison. */
+/** A threshold on one metric. */
 export interface Expectation {
-  /** Such as `servers.msgs-per-op`, `p50`, `max`, `availability`. */
+  /** Metric name, such as `servers.msgs-per-op`, `p50`, `max` or `availability`. */
   readonly metric: string;
   readonly comparison: Comparison;
   readonly bound: number;
 }
 
-/** What came of an expectation. */
+/** Result of evaluating an expectation. */
 export interface ExpectationResult {
   readonly expectation: Expectation;
   readonly met: boolean;
-  /** Undefined when the run has no such figure: then it is not met. */
+  /**
+   * Measured value. Undefined if the run lacks the metric, in which case the expectation is unmet.
+   */
   readonly actual: number | undefined;
 }
 
-/** The figure of a name; undefined when the run has none. */
+/** Looks up a metric by name. Returns `undefined` if the run lacks the metric. */
 export type Metrics = (metric: string) => number | undefined;
 
 export const SIDES = ["servers", "clients", "all"] as const;
-export const NET_FIGURES = ["msgs-per-op", "msg-count", "send-count", "recv-count"] as const;
+export const NET_METRICS = ["msgs-per-op", "msg-count", "send-count", "recv-count"] as const;
 
-/** Names of quantiles, and what results call them. */
-export const POINTS = {
+/** Maps quantile names to their keys in results.json. */
+export const QUANTILE_KEYS = {
   p0: "0",
   p50: "0.5",
   median: "0.5",
@@ -42,28 +45,29 @@ export const POINTS = {
 } as const;
 
 /**
- * All names besides `workload.COUNT`, which is any number in the workload's results.
+ * All metric names except `workload.COUNT`, which selects any numeric field of the workload's
+ * results.
  *
- * - `p50`, `max` and so on: stable latencies in ms, which broadcast and g-set have;
- * - `latency.p50`: from invocation to completion in ms, whatever the completion;
- * - `rate`: operations that succeeded a second, before the final ones.
+ * - `p50`, `max` and so on: stable latencies in ms (broadcast and g-set only).
+ * - `latency.p50`: time from invocation to completion in ms, regardless of outcome.
+ * - `rate`: successful operations per second, excluding final operations.
  */
 export const METRICS: readonly string[] = [
-  ...SIDES.flatMap((side) => NET_FIGURES.map((figure) => `${side}.${figure}`)),
-  ...Object.keys(POINTS),
-  ...Object.keys(POINTS).map((point) => `latency.${point}`),
+  ...SIDES.flatMap((side) => NET_METRICS.map((name) => `${side}.${name}`)),
+  ...Object.keys(QUANTILE_KEYS),
+  ...Object.keys(QUANTILE_KEYS).map((point) => `latency.${point}`),
   "availability",
   "ok-count",
   "rate",
 ];
 
-/** How `workload.COUNT` begins. */
-export const WORKLOAD = "workload.";
+/** Prefix of `workload.COUNT` metrics. */
+export const WORKLOAD_PREFIX = "workload.";
 
 /**
- * Reads comparisons, separated by commas.
+ * Parses a comma-separated list of expectations.
  *
- * @throws UserError when one cannot be read, or its metric is unknown.
+ * @throws UserError if an entry is malformed or names an unknown metric.
  *
  * @example
  * ```ts
@@ -75,7 +79,7 @@ export function parseExpectations(text: string): Expectation[] {
   return text.split(",").map((part) => parseOne(part.trim()));
 }
 
-/** Holds expectations to a run's figures. */
+/** Evaluates expectations against a run's metrics. */
 export function evaluate(
   expectations: readonly Expectation[],
   metrics: Metrics,
@@ -83,42 +87,46 @@ export function evaluate(
   return expectations.map((expectation) => {
     const { metric, comparison, bound } = expectation;
     const actual = metrics(metric);
-    return { expectation, actual, met: actual !== undefined && HOLDS[comparison](actual, bound) };
+    return {
+      expectation,
+      actual,
+      met: actual !== undefined && COMPARATORS[comparison](actual, bound),
+    };
   });
 }
 
-/** `p50 < 400`. */
-export function toldExpectation({ metric, comparison, bound }: Expectation): string {
+/** Formats an expectation, such as `p50 < 400`. */
+export function formatExpectation({ metric, comparison, bound }: Expectation): string {
   return `${metric} ${comparison} ${bound}`;
 }
 
-/** Longer ones first: `<=` begins with `<`. */
-const FORM = /^([\w.-]+?)\s*(<=|>=|<|>|=)\s*(-?\d+(?:\.\d+)?)$/;
+/** Two-character operators come first because `<` is a prefix of `<=`. */
+const EXPECTATION_PATTERN = /^([\w.-]+?)\s*(<=|>=|<|>|=)\s*(-?\d+(?:\.\d+)?)$/;
 
-const FIGURE_OF_WORKLOAD = /^workload\.[\w-]+$/;
+const WORKLOAD_METRIC = /^workload\.[\w-]+$/;
 
-/** What an error quotes of the text at most. */
+/** Maximum number of input characters quoted in an error. */
 const QUOTED_MAX = 60;
 
 function parseOne(part: string): Expectation {
-  const [, metric, comparison, bound] = FORM.exec(part) ?? [];
+  const [, metric, comparison, bound] = EXPECTATION_PATTERN.exec(part) ?? [];
   if (metric === undefined || !isComparison(comparison))
-    throw misread("each must be a metric, one of < <= > >= = and a number", part);
-  if (!METRICS.includes(metric) && !FIGURE_OF_WORKLOAD.test(metric))
-    throw misread(`a metric must be one of ${METRICS.join(" ")} workload.COUNT`, metric);
+    throw parseError("each entry must be a metric, an operator (< <= > >= =) and a number", part);
+  if (!METRICS.includes(metric) && !WORKLOAD_METRIC.test(metric))
+    throw parseError(`metric must be one of ${METRICS.join(" ")} workload.COUNT`, metric);
   return { metric, comparison, bound: Number(bound) };
 }
 
-function misread(rule: string, given: string): UserError {
+function parseError(rule: string, given: string): UserError {
   const quoted = stringifyJson(given.slice(0, QUOTED_MAX));
-  return new UserError(`cannot read the expectations because ${rule}: got ${quoted}`, 2);
+  return new UserError(`cannot parse expectations: ${rule}, got ${quoted}`, 2);
 }
 
 function isComparison(text: string | undefined): text is Comparison {
-  return text !== undefined && Object.hasOwn(HOLDS, text);
+  return text !== undefined && Object.hasOwn(COMPARATORS, text);
 }
 
-const HOLDS: Readonly<Record<Comparison, (actual: number, bound: number) => boolean>> = {
+const COMPARATORS: Readonly<Record<Comparison, (actual: number, bound: number) => boolean>> = {
   "<": (actual, bound) => actual < bound,
   "<=": (actual, bound) => actual <= bound,
   ">": (actual, bound) => actual > bound,

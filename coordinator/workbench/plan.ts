@@ -1,11 +1,11 @@
 /**
- * All that decides a test, as data: the same plan and the same module give the same run in virtual
- * time. In real time it gives the same operations and faults; when a program answers is its own affair.
+ * Complete configuration of a test. In virtual time, the same plan and module produce an identical
+ * run. In real time, they produce the same operations and faults, but response timing varies.
  *
  * @module
  */
 import { type FaultPlan, NO_FAULTS, type Rule } from "../../robots/faults/plan.ts";
-import type { Judgement } from "./checkers/history.ts";
+import type { CheckMode } from "./checkers/history.ts";
 import type { ConsistencyModel } from "./checkers/transactions/models.ts";
 import type { Expectation } from "./expectation.ts";
 
@@ -29,8 +29,8 @@ export type LatencyDistribution = (typeof LATENCY_DISTRIBUTIONS)[number];
 
 export const DELIVERIES = ["exact", "maelstrom"] as const;
 /**
- * When a message arrives: `exact`, when it is due; `maelstrom`, not before what its receiver waits for
- * already (see network/delivery_order.ts). It is the same where there is no latency.
+ * Delivery mode. `exact` delivers each message when it is due. `maelstrom` adds head-of-line
+ * blocking (see network/delivery_order.ts). The modes are equivalent at zero latency.
  */
 export type Delivery = (typeof DELIVERIES)[number];
 
@@ -44,33 +44,36 @@ export interface TestPlan {
   readonly workload: WorkloadName;
   /** Names of the nodes, such as n0, n1. */
   readonly nodes: readonly string[];
-  /** What stands behind `--`. */
+  /** Arguments after `--`, passed to the nodes. */
   readonly args: readonly string[];
-  /** Decides everything that is drawn. */
+  /** Seed for all random choices. */
   readonly seed: string;
   readonly timeLimitMs: number;
-  /** Operations a second, all clients together. 0: none before the final reads. */
+  /** Operations per second across all clients. At 0, only the final reads run. */
   readonly rate: number;
-  /** Clients at work at the same time. */
+  /** Number of concurrent clients. */
   readonly concurrency: number;
-  /** Between nodes, and between nodes and services. Clients are next door. */
+  /** Latency of node-to-node and node-to-service links. Client links have none. */
   readonly latency: { readonly meanMs: number; readonly distribution: LatencyDistribution };
   readonly delivery: Delivery;
-  /** Between nodes and to them, until the time limit; what happens to messages goes on after it. */
+  /**
+   * Link and node faults. Message rules last for the whole run, and other rules end at the time
+   * limit.
+   */
   readonly faults: FaultPlan;
   readonly nemesis: { readonly faults: readonly NemesisKind[]; readonly intervalMs: number };
   readonly topology: TopologyName;
-  /** The share of operations that must succeed; `total`: all. */
+  /** Fraction of operations that must succeed, or `total` for all of them. */
   readonly availability: number | "total" | undefined;
   readonly consistencyModels: readonly ConsistencyModel[];
   readonly keyCount: number | undefined;
   readonly maxTxnLength: number;
   readonly maxWritesPerKey: number;
-  readonly judgement: Judgement;
+  readonly judgement: CheckMode;
   readonly expectations: readonly Expectation[];
 }
 
-/** How Maelstrom runs when it is told nothing else. */
+/** Maelstrom's defaults. */
 export const DEFAULT_PLAN: TestPlan = {
   workload: "lin-kv",
   nodes: ["n1", "n2", "n3", "n4", "n5"],
@@ -93,7 +96,7 @@ export const DEFAULT_PLAN: TestPlan = {
   expectations: [],
 };
 
-/** Links that lose a share of the messages and deliver a share of them twice. */
+/** Creates a fault plan that drops and duplicates the given fractions of messages. */
 export function badLinks(loss: number, duplicate = 0): FaultPlan {
   const rules: Rule[] = [];
   if (loss > 0) rules.push({ kind: "loss", rate: loss });

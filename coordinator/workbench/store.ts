@@ -1,6 +1,7 @@
 /**
- * What tests leave on disk: `<dir>/<workload>/<time>-<seed>/` with results.json, history.jsonl,
- * messages.jsonl, plan.json, results.html and node-logs/; `<dir>/latest` is a link to the newest one.
+ * On-disk store of test results. Each run has a directory `<dir>/<workload>/<time>-<seed>/`
+ * containing results.json, history.jsonl, messages.jsonl, plan.json, results.html and node-logs/.
+ * `<dir>/latest` links to the newest run.
  *
  * @module
  */
@@ -8,47 +9,47 @@ import { createWriteStream, type WriteStream } from "node:fs";
 import { mkdir, readdir, readFile, rename, stat, symlink, writeFile } from "node:fs/promises";
 import { dirname, join, relative, resolve } from "node:path";
 import { parseJson } from "../../robots/engine/json.ts";
-import { makeDirectories } from "../../robots/storage/make_folders.ts";
+import { makeDirectories } from "../../robots/storage/make_directories.ts";
 import type { Verdict } from "./checkers/history.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
 import type { TestPlan } from "./plan.ts";
 
-/** Runs of one seed that begin in the same millisecond. */
+/** Maximum number of runs with the same seed and start millisecond. */
 const SAME_NAME_MAX = 1000;
 
-/** Of a seed in a name: file systems end at 255 bytes. */
+/** Maximum seed length in a directory name. File systems limit names to 255 bytes. */
 const SEED_MAX = 80;
 
-/** Larger ones are not read for a list. */
+/** Larger files are skipped when listing runs. */
 const RESULTS_BYTES_MAX = 64 * 2 ** 20;
 
-/** Runs that are read at the same time. */
-const READ_AT_ONCE = 16;
+/** Number of runs read concurrently. */
+const READ_CONCURRENCY = 16;
 
-/** A run's folder. Names may have one folder before them: `node-logs/n0.log`. */
+/** A run's directory. File names may include one subdirectory, as in `node-logs/n0.log`. */
 export interface StoredRun {
-  /** Absolute. */
+  /** Absolute path of the directory. */
   readonly path: string;
   write(name: string, text: string): Promise<void>;
-  /** A stream into a file; the caller must end it. */
+  /** Opens a file for writing. The caller must end the stream. */
   stream(name: string): Promise<WriteStream>;
 }
 
-/** A run as a list shows it; what could not be read is undefined. */
+/** An entry in the list of runs. Fields that could not be read are undefined. */
 export interface RunSummary {
-  /** Name of its folder: names begin with the time. */
+  /** Directory name, which starts with a timestamp. */
   readonly name: string;
   readonly workload: string;
-  /** `unfinished` without a readable results.json. */
+  /** `unfinished` if results.json is missing or unreadable. */
   readonly verdict: Verdict | "unfinished";
   readonly plan: Partial<TestPlan>;
   readonly msgsPerOp: number | undefined;
 }
 
 /**
- * Makes the folder of a new run and lets `latest` point to it.
+ * Creates the directory for a new run and points `latest` to it.
  *
- * @throws UserError when it cannot be written.
+ * @throws UserError if the store is not writable.
  */
 export async function openStore(
   dir: string,
@@ -59,38 +60,36 @@ export async function openStore(
   const name = `${time}-${fileName(seed).slice(0, SEED_MAX)}`;
   try {
     makeDirectories(join(dir, workload));
-    const path = await makeNew(resolve(dir, workload, name));
-    await pointTo(resolve(dir), path);
+    const path = await createUniqueDirectory(resolve(dir, workload, name));
+    await updateLatestLink(resolve(dir), path);
     return storedRun(path);
   } catch (error) {
     if (error instanceof UserError) throw error;
-    const why = (error as NodeJS.ErrnoException).code ?? String(error);
-    throw new UserError(
-      `cannot store the test because ${resolve(dir)} must be writable: got ${why}`,
-    );
+    const reason = (error as NodeJS.ErrnoException).code ?? String(error);
+    throw new UserError(`cannot store results: ${resolve(dir)} is not writable (${reason})`);
   }
 }
 
-/** A text as the name of a file, on every system: what is not plain becomes `_`. */
+/** Converts a string to a portable file name by replacing unsafe characters with `_`. */
 export function fileName(text: string): string {
   return text.replaceAll(/[^A-Za-z0-9_.-]/g, "_").replace(/^\.+/, "_") || "_";
 }
 
 /**
- * All runs, newest first. What is no run is passed over.
+ * Lists all runs, newest first, ignoring unrelated entries.
  *
- * @throws UserError when there is no such folder.
+ * @throws UserError if the directory does not exist.
  */
 export async function listRuns(dir: string): Promise<RunSummary[]> {
   const workloads = await readdir(dir, { withFileTypes: true }).catch(() => {
-    throw new UserError(`cannot list runs because the store must be a folder: got ${resolve(dir)}`);
+    throw new UserError(`cannot list runs: ${resolve(dir)} is not a readable directory`);
   });
   const found: { workload: string; name: string }[] = [];
   for (const workload of workloads) {
     if (!workload.isDirectory()) continue;
     const entries = await readdir(join(dir, workload.name), { withFileTypes: true });
     for (const entry of entries) {
-      // Only names that begin with a time: other folders may lie here, too.
+      // Run directories start with a timestamp. Ignore any others.
       if (entry.isDirectory() && /^\d{8}T\d{6}\.\d{3}Z-/.test(entry.name)) {
         found.push({ workload: workload.name, name: entry.name });
       }
@@ -98,9 +97,9 @@ export async function listRuns(dir: string): Promise<RunSummary[]> {
   }
   found.sort((a, b) => (a.name < b.name ? 1 : a.name > b.name ? -1 : 0));
   const summaries: RunSummary[] = [];
-  for (let from = 0; from < found.length; from += READ_AT_ONCE) {
-    const some = found.slice(from, from + READ_AT_ONCE);
-    summaries.push(...(await Promise.all(some.map((run) => summaryOf(dir, run)))));
+  for (let from = 0; from < found.length; from += READ_CONCURRENCY) {
+    const batch = found.slice(from, from + READ_CONCURRENCY);
+    summaries.push(...(await Promise.all(batch.map((run) => summaryOf(dir, run)))));
   }
   return summaries;
 }
@@ -124,7 +123,7 @@ async function summaryOf(
   };
 }
 
-/** An empty object when it cannot be read: a run may be under way. */
+/** Reads a JSON object. Returns `{}` on failure, since the run may still be in progress. */
 async function readObject(path: string): Promise<Record<string, unknown>> {
   try {
     if ((await stat(path)).size > RESULTS_BYTES_MAX) return {};
@@ -139,9 +138,11 @@ function objectOf(value: unknown): Record<string, unknown> {
 }
 
 function storedRun(path: string): StoredRun {
-  const place = async (name: string): Promise<string> => {
+  const preparePath = async (name: string): Promise<string> => {
     if (!name.split("/").every((part) => part === fileName(part)) || name.split("/").length > 2) {
-      throw new RangeError(`cannot store a file because its name must be plain: got ${name}`);
+      throw new RangeError(
+        `file name must be a portable relative path with at most one directory, got ${name}`,
+      );
     }
     const file = join(path, name);
     makeDirectories(dirname(file));
@@ -149,13 +150,13 @@ function storedRun(path: string): StoredRun {
   };
   return {
     path,
-    write: async (name, text) => writeFile(await place(name), text),
-    stream: async (name) => createWriteStream(await place(name)),
+    write: async (name, text) => writeFile(await preparePath(name), text),
+    stream: async (name) => createWriteStream(await preparePath(name)),
   };
 }
 
-/** Makes a folder that was not there; the next free name when it was. */
-async function makeNew(path: string): Promise<string> {
+/** Creates a new directory, adding a numeric suffix if the name is taken. */
+async function createUniqueDirectory(path: string): Promise<string> {
   for (let n = 1; n <= SAME_NAME_MAX; n++) {
     const name = n === 1 ? path : `${path}.${n}`;
     try {
@@ -165,17 +166,17 @@ async function makeNew(path: string): Promise<string> {
       if ((error as NodeJS.ErrnoException).code !== "EEXIST") throw error;
     }
   }
-  throw new UserError(`cannot store the test because its name must be free: got ${path}`);
+  throw new UserError(`cannot store results: too many runs named ${path}`);
 }
 
-/** In one step, so that `latest` is there all the time. */
-async function pointTo(dir: string, path: string): Promise<void> {
+/** Updates `latest` atomically so that the link is never missing. */
+async function updateLatestLink(dir: string, path: string): Promise<void> {
   const link = `${path}.latest`;
   try {
     await symlink(relative(dir, path), link);
     await rename(link, join(dir, "latest"));
   } catch (error) {
-    // Windows lets not everybody make links. The run is there without it.
+    // Creating symlinks requires privileges on Windows, and the link is optional.
     if ((error as NodeJS.ErrnoException).code !== "EPERM") throw error;
   }
 }

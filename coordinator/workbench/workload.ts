@@ -1,6 +1,6 @@
 /**
- * The interface of a workload: which operations clients perform, which requests they send for them, and how
- * the history is judged (doc/workloads.md of jepsen-io/maelstrom).
+ * Workload interface: the operations that clients perform, the requests they send, and how the
+ * history is checked (doc/workloads.md in jepsen-io/maelstrom).
  *
  * @module
  */
@@ -15,100 +15,104 @@ export interface Invocation {
   readonly f: string;
   readonly value: Json;
   readonly final?: boolean;
-  /** For the client only: it is not part of the history. */
+  /** Extra data for the client, not recorded in the history. */
   readonly hint?: Json;
 }
 
 /** The client that would perform the next operation. */
 export interface Worker {
-  /** 0 to concurrency - 1. */
+  /** Thread index, from 0 to concurrency - 1. */
   readonly thread: number;
-  /** Another one after each operation of the thread that stays open. */
+  /** Process ID, which changes after each indeterminate operation on the thread. */
   readonly process: number;
-  /** The node that it talks to. */
+  /** The node that the client is connected to. */
   readonly node: string;
   readonly nowNs: number;
 }
 
-/**
- * The next operation of a worker; `later` if it must wait for others, `done` if there are no more for it.
- */
+/** A worker's next operation, `later` if it must wait, or `done` if it has no more operations. */
 export type Next = Invocation | "later" | "done";
 
-/** Generates operations. Randomness is an argument. */
+/** Generates operations from a caller-supplied random source. */
 export interface OperationGenerator {
   next(worker: Worker, random: Random): Next;
   /** Called for each event of the history, in order. */
-  heard?(event: HistoryEvent): void;
+  onEvent?(event: HistoryEvent): void;
 }
 
 /**
- * The requests of one operation: yields a request, is resumed with its answer, and returns how the operation
- * ended. It never sees errors and timeouts: they end the operation.
+ * Coroutine for one operation. Yields requests, is resumed with their responses and returns the
+ * completion. An error or timeout ends the operation without resuming the coroutine.
  */
-export type ClientProtocol = Generator<Content, Done, Body>;
+export type ClientProtocol = Generator<Content, Completion, Body>;
 
-/** How an operation ended, when no error ended it. */
-export interface Done {
+/** Completion of an operation that did not end in an error or timeout. */
+export interface Completion {
   readonly type: "ok" | "fail" | "info";
   readonly value: Json;
 }
 
-/** Performs the operations of one process, and keeps its state, such as offsets. */
+/** Performs the operations of one process and holds its state, such as offsets. */
 export interface Client {
-  perform(ask: Invocation): ClientProtocol;
+  perform(invocation: Invocation): ClientProtocol;
 }
 
-/** An answer without the form that the workload prescribes. */
-export class MalformedAnswer extends Error {
-  override readonly name = "MalformedAnswer";
+/** Thrown when a response does not match the workload's schema. */
+export class MalformedResponseError extends Error {
+  override readonly name = "MalformedResponseError";
 }
 
 export interface WorkloadResult {
   readonly valid: Verdict;
-  /** As Maelstrom's results.json has it, with its keys: `stable-count`, `lost`. JSON. */
+  /**
+   * The workload's section of results.json, with Maelstrom's keys such as `stable-count` and
+   * `lost`.
+   */
   readonly results: Json;
-  /** What is wrong, worst first. */
-  readonly complaints: readonly Anomaly[];
+  /** Detected problems, most severe first. */
+  readonly problems: readonly Anomaly[];
 }
 
-/** One thing that is wrong, and the events that show it. */
+/** A detected problem and the events that demonstrate it. */
 export interface Anomaly {
-  /** The anomaly's name in the field: `lost`, `G1a`, `nonlinearizable`. */
+  /** Standard name of the anomaly, such as `lost`, `G1a` or `nonlinearizable`. */
   readonly anomaly: string;
-  /** One line: which operations, keys, values. */
+  /** One-line description naming the operations, keys and values involved. */
   readonly what: string;
-  /** Positions in the history, in the order in which to read them. */
+  /** History indexes in display order. */
   readonly events: readonly number[];
-  /** Messages to show in place of operations, such as a request and its answer. */
+  /** Messages to display instead of operations, such as a request and its response. */
   readonly quotes?: readonly string[];
-  /** A value to follow through the messages, such as the element that got lost. */
+  /** A value to trace through the message log, such as a lost element. */
   readonly value?: Json;
-  /**
-   * How many things are wrong that this one line stands for.
-   *
-   * @default 1
-   */
+  /** Number of occurrences that this entry summarizes. @default 1 */
   readonly count?: number;
 }
 
 export interface Workload {
   readonly name: WorkloadName;
-  /** Fields that an answer of a type may have, besides msg_id and in_reply_to, are checked by clients. */
+  /** Creates the client for a process. Clients validate the fields of each response. */
   newClient(worker: Worker): Client;
   source(): OperationGenerator;
-  /** Operations after all faults are healed. Without it the test ends there. */
+  /**
+   * Generates the operations that run after all faults heal. If omitted, there is no final phase.
+   */
   finalSource?(): OperationGenerator;
-  /** The first message of each thread, such as the topology. */
-  greeting?(): Content & { readonly answer: string };
-  /** Operations that change nothing: one that stays open counts as failed. */
+  /**
+   * Returns the request that each thread sends first, such as `topology`, and the expected response
+   * type.
+   */
+  setupRequest?(): Content & { readonly responseType: string };
+  /**
+   * Operation types without side effects, for which an indeterminate result counts as a failure.
+   */
   readonly idempotent: readonly string[];
-  /** Operations that do not count for availability and success, such as `crash`. */
-  readonly unjudged?: readonly string[];
-  /** @default 5000 */
+  /** Operation types excluded from availability and success checks, such as `crash`. */
+  readonly unchecked?: readonly string[];
+  /** Request timeout in milliseconds. @default 5000 */
   readonly timeoutMs?: number;
   check(history: readonly HistoryEvent[]): WorkloadResult;
 }
 
-/** Makes the workload of a plan. */
-export type WorkloadMaker = (plan: TestPlan) => Workload;
+/** Creates the workload for a plan. */
+export type WorkloadFactory = (plan: TestPlan) => Workload;

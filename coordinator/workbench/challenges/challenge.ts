@@ -1,28 +1,28 @@
 /**
- * A row of the matrix of challenges: which program, how the reference runs it, and what it promises.
+ * Definition of a challenge row: its program, test flags, targets and tolerated faults.
  *
  * @module
  */
 import { FAULT_KINDS, type NemesisKind } from "../plan.ts";
 
-/** What may be done to the nodes and to the messages between them. */
+/** A node or network fault that a program may tolerate. */
 export type SurvivedFault = NemesisKind | "loss" | "duplicate";
 
-export const HARDSHIPS: readonly SurvivedFault[] = [...FAULT_KINDS, "loss", "duplicate"];
+export const ALL_FAULT_KINDS: readonly SurvivedFault[] = [...FAULT_KINDS, "loss", "duplicate"];
 
 export interface Challenge {
-  /** Short and without blanks, such as `3d`: what `--only` takes. */
+  /** Short identifier without spaces, such as `3d`, for use with `--only`. */
   readonly id: string;
   readonly title: string;
-  /** As `hearsay node` knows it. */
+  /** Program name for `hearsay node`. */
   readonly program: string;
   /** Arguments of the program. */
   readonly args?: readonly string[];
-  /** Its arguments with `--delivery exact`. */
+  /** Replaces `args` with `--delivery exact`. */
   readonly exactArgs?: readonly string[];
-  /** Flags of `maelstrom test`, and of `hearsay test`, to the letter. */
+  /** Flags passed verbatim to `maelstrom test` or `hearsay test`. */
   readonly flags: string;
-  /** What must be reached besides, as `hearsay test --expect` has it. Maelstrom does not know it. */
+  /** Performance targets in `hearsay test --expect` syntax. Maelstrom does not check them. */
   readonly target?: string;
   /** Faults under which the program stays correct. @default all */
   readonly survives?: readonly SurvivedFault[];

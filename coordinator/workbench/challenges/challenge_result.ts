@@ -1,6 +1,5 @@
 /**
- * How a row stands after its tests: the verdict on all seeds together, and its figures, the worst of
- * all seeds. Pure.
+ * Aggregates the results of a row's seeds into one verdict and worst-case metrics.
  *
  * @module
  */
@@ -10,11 +9,13 @@ import type { TestOutcome } from "../record/record.ts";
 import { workloadOf } from "../workloads/registry.ts";
 import type { Challenge } from "./challenge.ts";
 
-/** A figure is `undefined` when the workload does not have it. */
+/** Metrics of a run. A metric is `undefined` if the workload does not report it. */
 export interface Figures {
-  /** Between servers. */
+  /** Inter-server messages per operation. */
   readonly msgsPerOp: number | undefined;
-  /** Until an element is everywhere, of workloads that have elements; else of an operation. */
+  /**
+   * Median time for an element to reach all nodes, or median operation latency for other workloads.
+   */
   readonly medianMs: number | undefined;
   readonly maxMs: number | undefined;
   readonly availability: number | undefined;
@@ -23,31 +24,31 @@ export interface Figures {
 export interface SeedResult {
   readonly seed: string;
   readonly valid: Verdict;
-  /** What was complained about first: a name, and in words. */
-  readonly complaint: { readonly anomaly: string; readonly what: string } | undefined;
+  /** Name and description of the first problem found. */
+  readonly problem: { readonly anomaly: string; readonly what: string } | undefined;
   readonly figures: Figures;
-  /** Where everything lies; undefined when nothing was kept. */
+  /** Results directory, or `undefined` if nothing was stored. */
   readonly directory: string | undefined;
 }
 
 export interface ChallengeResult {
   readonly row: Challenge;
-  /** Empty when there are none. */
+  /** Description of the injected faults; empty if there are none. */
   readonly faults: string;
-  /** Why there is no program to test; undefined when there is one. */
+  /** Reason the program could not be loaded, if any. */
   readonly missing: string | undefined;
-  /** Requested tests. */
+  /** Number of seeds requested. */
   readonly seeds: number;
   /** Completed tests. */
   readonly done: readonly SeedResult[];
 }
 
 export function seedResult(outcome: TestOutcome, directory: string | undefined): SeedResult {
-  const [first] = outcome.complaints;
+  const [first] = outcome.problems;
   return {
     seed: outcome.record.plan.seed,
     valid: outcome.valid,
-    complaint: first === undefined ? undefined : { anomaly: first.anomaly, what: first.what },
+    problem: first === undefined ? undefined : { anomaly: first.anomaly, what: first.what },
     figures: figuresOf(outcome),
     directory,
   };
@@ -60,7 +61,7 @@ function figuresOf({ record, net, stats, availability, workload }: TestOutcome):
     stats,
     availability,
     results: workload.results,
-    unjudged: workloadOf(record.plan).unjudged ?? [],
+    unchecked: workloadOf(record.plan).unchecked ?? [],
   });
   return {
     msgsPerOp: metric("servers.msgs-per-op"),
@@ -70,7 +71,7 @@ function figuresOf({ record, net, stats, availability, workload }: TestOutcome):
   };
 }
 
-/** A row that was not run to its end may still turn out either way, unless it failed already. */
+/** Returns a row's verdict. An unfinished row is unknown unless a seed has already failed. */
 export function verdictOf({ missing, seeds, done }: ChallengeResult): Verdict {
   if (missing !== undefined) return false;
   const verdicts = done.map(({ valid }) => valid);

@@ -1,58 +1,58 @@
 /**
- * A row's plan with faults besides its own: those that the row promises to survive, and no others.
+ * Adds extra faults to a row's test plan, limited to those the row tolerates.
  *
  * @module
  */
 import { describeRule } from "../../../robots/faults/describe.ts";
 import { badLinks, FAULT_KINDS, type NemesisKind, type TestPlan } from "../plan.ts";
-import { type Challenge, HARDSHIPS } from "./challenge.ts";
+import { type Challenge, ALL_FAULT_KINDS } from "./challenge.ts";
 
-/** Faults besides those of the reference's commands. */
+/** Faults to inject in addition to those in a row's own flags. */
 export interface FaultScenario {
   readonly nemesis: readonly NemesisKind[];
-  /** @default the plan's */
+  /** Mean interval between nemesis actions. @default the plan's interval */
   readonly nemesisIntervalMs?: number | undefined;
-  /** Of messages between nodes, 0 to 1. */
+  /** Fraction of inter-node messages to drop, from 0 to 1. */
   readonly loss: number;
   readonly duplicate: number;
 }
 
-/** With these a node does not answer, whatever the program does. */
-const SILENCING: readonly NemesisKind[] = ["kill", "pause"];
+/** Faults that make a node unavailable regardless of its program. */
+const NODE_FAULTS: readonly NemesisKind[] = ["kill", "pause"];
 
 /**
- * The plan with what the row survives of `extra`. Targets are those of the network that the challenge
- * prescribes, so they are not held against a harder one; nor is availability against nodes that are
- * down. That the run must be valid remains.
+ * Returns the plan with the tolerated faults of `extra` added. Adding faults disables the
+ * performance targets, and adding kills or pauses also disables the availability target.
+ * Correctness is still checked.
  */
-export function harder(
+export function addFaults(
   plan: TestPlan,
-  { survives = HARDSHIPS }: Pick<Challenge, "survives">,
+  { survives = ALL_FAULT_KINDS }: Pick<Challenge, "survives">,
   extra: FaultScenario,
 ): TestPlan {
-  const own = plan.nemesis.faults;
-  const added = extra.nemesis.filter((kind) => !own.includes(kind) && survives.includes(kind));
-  const faults = FAULT_KINDS.filter((kind) => own.includes(kind) || added.includes(kind));
+  const existing = plan.nemesis.faults;
+  const added = extra.nemesis.filter((kind) => !existing.includes(kind) && survives.includes(kind));
+  const faults = FAULT_KINDS.filter((kind) => existing.includes(kind) || added.includes(kind));
   const rate = (fault: "loss" | "duplicate"): number =>
     survives.includes(fault) ? extra[fault] : 0;
   const { rules } = badLinks(rate("loss"), rate("duplicate"));
   const intervalMs = extra.nemesisIntervalMs ?? plan.nemesis.intervalMs;
-  const isHarder =
+  const isChanged =
     added.length > 0 ||
     rules.length > 0 ||
     (faults.length > 0 && intervalMs !== plan.nemesis.intervalMs);
-  if (!isHarder) return plan;
-  const isSilenced = added.some((kind) => SILENCING.includes(kind));
+  if (!isChanged) return plan;
+  const hasDowntime = added.some((kind) => NODE_FAULTS.includes(kind));
   return {
     ...plan,
     faults: { rules: [...plan.faults.rules, ...rules] },
     nemesis: { faults, intervalMs },
-    availability: isSilenced ? undefined : plan.availability,
+    availability: hasDowntime ? undefined : plan.availability,
     expectations: [],
   };
 }
 
-/** The faults of a plan in words: `partition, lose 10 % of messages`; empty when there are none. */
+/** Returns a comma-separated description of a plan's faults, or an empty string if it has none. */
 export function faultsOf({ nemesis, faults }: TestPlan): string {
   return [...nemesis.faults, ...faults.rules.map(describeRule)].join(", ");
 }

@@ -1,6 +1,6 @@
 /**
- * How to run a row under Maelstrom itself, from the root of the repository. Maelstrom takes no targets
- * and no seed.
+ * Builds the command that runs a row under Maelstrom from the repository root. Maelstrom supports
+ * neither targets nor seeds.
  *
  * @module
  */
@@ -8,7 +8,10 @@ import type { Challenge } from "./challenge.ts";
 
 const MAELSTROM = "maelstrom/maelstrom";
 
-/** One process a node, whatever Node is on the PATH: 25 of them must answer within 10 seconds. */
+/**
+ * This launcher uses one process per node on any Node version, so that 25 nodes can start within 10
+ * seconds.
+ */
 const BIN = "bin/hearsay";
 
 export function maelstromCommand({ flags, program, args = [] }: Challenge): string {

@@ -1,17 +1,17 @@
 /**
- * The matrix: the thirteen rows of the reference with its own commands (https://fly.io/dist-sys/), and
- * what goes beyond them. Data only.
+ * The challenge matrix: the thirteen official Gossip Glomers tests (https://fly.io/dist-sys/) and
+ * additional workloads.
  *
  * @module
  */
 import { UserError } from "../../../robots/platform/user_error.ts";
-import { HARDSHIPS, type SurvivedFault, type Challenge } from "./challenge.ts";
+import { ALL_FAULT_KINDS, type SurvivedFault, type Challenge } from "./challenge.ts";
 
-/** For nodes that must answer every request, so none may be down. */
-const LINKS: readonly SurvivedFault[] = ["partition", "one-way", "loss", "duplicate"];
+/** Network faults only, for workloads in which every request must succeed. */
+const NETWORK_FAULTS: readonly SurvivedFault[] = ["partition", "one-way", "loss", "duplicate"];
 
-/** Of nodes that keep nothing on their disks: a death may take along what was acknowledged last. */
-const ALL_BUT_KILL: readonly SurvivedFault[] = HARDSHIPS.filter((hardship) => hardship !== "kill");
+/** For programs without persistence, which can lose acknowledged writes when killed. */
+const ALL_BUT_KILL: readonly SurvivedFault[] = ALL_FAULT_KINDS.filter((fault) => fault !== "kill");
 
 const EFFICIENT = "-w broadcast --node-count 25 --time-limit 20 --rate 100 --latency 100";
 const KAFKA = "-w kafka --concurrency 2n --time-limit 20 --rate 1000";
@@ -23,7 +23,7 @@ export const ROWS: readonly Challenge[] = [
     title: "echo",
     program: "echo",
     flags: "-w echo --node-count 1 --time-limit 10",
-    survives: LINKS,
+    survives: NETWORK_FAULTS,
   },
   {
     id: "2",
@@ -76,7 +76,7 @@ export const ROWS: readonly Challenge[] = [
   },
   {
     id: "4-crdt",
-    title: "counter that gossips",
+    title: "CRDT counter",
     program: "g-counter",
     flags: "-w g-counter --node-count 3 --rate 100 --time-limit 20 --nemesis partition",
   },
@@ -139,13 +139,13 @@ export const ROWS: readonly Challenge[] = [
   },
   {
     id: "g-set",
-    title: "set that gossips",
+    title: "grow-only set",
     program: "g-set",
     flags: "-w g-set --node-count 5 --time-limit 20 --rate 100 --nemesis partition",
   },
   {
     id: "pn-counter",
-    title: "counter, both ways",
+    title: "up/down counter",
     program: "pn-counter",
     flags: "-w pn-counter --node-count 5 --time-limit 20 --rate 100 --nemesis partition",
   },
@@ -166,9 +166,9 @@ export const ROWS: readonly Challenge[] = [
 ];
 
 /**
- * The rows that patterns name, in the order of the matrix: `3d`, or `3*` for all that begin so.
+ * Returns the rows that match patterns such as `3d` or `3*`, in matrix order.
  *
- * @throws UserError (exit 2) for a pattern that names none.
+ * @throws UserError with exit code 2 if a pattern matches no row.
  */
 export function rowsNamed(patterns: readonly string[]): Challenge[] {
   const tests = patterns.map((pattern) => {
@@ -176,16 +176,16 @@ export function rowsNamed(patterns: readonly string[]): Challenge[] {
     if (ROWS.some(({ id }) => matches(id))) return matches;
     const all = ROWS.map(({ id }) => id).join(", ");
     throw new UserError(
-      `cannot find row "${pattern}" because it must be one of ${all}, or like 3*`,
+      `cannot find row "${pattern}": expected one of ${all}, or a pattern such as 3*`,
       2,
     );
   });
   return ROWS.filter(({ id }) => tests.some((matches) => matches(id)));
 }
 
-/** `*` stands for any text, everything else for itself. */
+/** Compiles a pattern in which `*` is the only wildcard. */
 function matcherOf(pattern: string): (id: string) => boolean {
   const parts = pattern.split("*").map((part) => part.replaceAll(/[^\w]/g, String.raw`\$&`));
-  const form = new RegExp(`^${parts.join(".*")}$`);
-  return (id) => form.test(id);
+  const regex = new RegExp(`^${parts.join(".*")}$`);
+  return (id) => regex.test(id);
 }

@@ -1,54 +1,52 @@
 /**
- * Availability: the share of the clients' operations that succeeded.
+ * Availability checker: measures the fraction of client operations that succeeded.
  *
  * @module
  */
 import { operationsOf } from "./history.ts";
-import type { HistoryEvent, Judgement, Verdict } from "./history.ts";
+import type { HistoryEvent, CheckMode, Verdict } from "./history.ts";
 
-/** `total`: everything must succeed. A number from 0 to 1: at least this fraction. */
+/** The minimum fraction of successful operations, from 0 to 1, or `total` for all of them. */
 export type AvailabilityGoal = "total" | number;
 
-/** Operations that did not succeed, shown by position; all are counted. */
-export const UNAVAILABLE_SHOWN_MAX = 32;
+/** Maximum number of unsuccessful operations listed. All are counted. */
+const UNAVAILABLE_SHOWN_MAX = 32;
 
 export interface AvailabilityResult {
   readonly valid: Verdict;
   readonly okCount: number;
   readonly invokedCount: number;
-  /** ok / invoked; 1 without any invocation. Compat rounds it to 32 bits, like Maelstrom. */
+  /** ok / invoked, or 1 for an empty history. Compat mode rounds it to float32, like Maelstrom. */
   readonly okFraction: number;
-  /** Where in the history those begin that did not succeed. */
+  /** History indexes of the invocations that did not succeed. */
   readonly notOk: readonly number[];
 }
 
 /**
- * Holds a history to a goal; without one it is only counted.
+ * Checks a history against an availability goal. Without a goal, it only counts operations.
  *
- * Compat compares the rounded fraction, so 9 of 10 miss a goal of 0.9. Strict compares exactly, and
- * answers `unknown` when nothing was asked.
+ * Compat mode compares the rounded fraction, so 9 out of 10 misses a goal of 0.9. Strict mode
+ * compares exactly and returns `unknown` for an empty history.
  *
- * @throws RangeError when the goal is a number outside 0 to 1, or the history does not pair up.
+ * @throws RangeError if the goal is outside 0 to 1 or the history is malformed.
  */
 export function availability(
   history: readonly HistoryEvent[],
-  judgement: Judgement,
+  mode: CheckMode,
   goal?: AvailabilityGoal,
 ): AvailabilityResult {
   if (typeof goal === "number" && !(goal >= 0 && goal <= 1))
-    throw new RangeError(
-      `cannot judge availability because the goal must be a fraction from 0 to 1: got ${goal}`,
-    );
+    throw new RangeError(`availability goal must be a fraction from 0 to 1, got ${goal}`);
   const operations = operationsOf(history);
   const notOk = operations.filter(({ type }) => type !== "ok");
   const invokedCount = operations.length;
   const okCount = invokedCount - notOk.length;
   const exact = invokedCount === 0 ? 1 : okCount / invokedCount;
-  const okFraction = judgement === "compat" ? Math.fround(exact) : exact;
+  const okFraction = mode === "compat" ? Math.fround(exact) : exact;
   const met = goal === undefined || okFraction >= (goal === "total" ? 1 : goal);
-  const nothing = judgement === "strict" && goal !== undefined && invokedCount === 0;
+  const isInconclusive = mode === "strict" && goal !== undefined && invokedCount === 0;
   return {
-    valid: nothing ? "unknown" : met,
+    valid: isInconclusive ? "unknown" : met,
     okCount,
     invokedCount,
     okFraction,

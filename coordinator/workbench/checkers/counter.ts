@@ -1,44 +1,42 @@
 /**
- * Counters that grow, or go both ways: a read must be the sum of additions that may have happened.
- * A final read includes every acknowledged one, and may include any with an unknown outcome. The
- * possible sums are written as ranges.
+ * Checker for G-counters and PN-counters. A final read must equal the sum of all acknowledged adds
+ * plus any subset of the indeterminate ones. Possible sums are represented as ranges.
  *
  * @module
  */
 import { stringifyJson } from "../../../robots/engine/json.ts";
 import { operationsOf } from "./history.ts";
-import type { HistoryEvent, Json, Judgement, Operation, Verdict } from "./history.ts";
+import type { HistoryEvent, Json, CheckMode, Operation, Verdict } from "./history.ts";
 import { isList } from "./json_values.ts";
 
 /**
- * Ranges kept apart. Small deltas fill every gap and need a handful; deltas far apart, such as powers
- * of two, would double them each time. Beyond this all becomes one range, and the answer for what lies
- * in it is `unknown`.
+ * Maximum number of disjoint ranges. Small deltas need only a few, but widely spaced deltas double
+ * the count with each add. Beyond the limit, the ranges collapse into one and reads inside it are
+ * `unknown`.
  */
-export const RANGES_MAX = 4096;
+const RANGES_MAX = 4096;
 
-/** Listed errors; all are counted. */
-export const COUNTER_ERRORS_SHOWN_MAX = 32;
+/** Maximum number of errors listed. All are counted. */
+const COUNTER_ERRORS_SHOWN_MAX = 32;
 
-/** From the first to the last whole number, both included. */
+/** An inclusive integer range. */
 export type Range = readonly [number, number];
 
 /**
- * - `final-read`: a final read is not a possible sum of acknowledged and indefinite additions.
- * - `impossible-read` (strict): another read is not the sum of any additions that had begun when it
- *   ended.
- * - `diverged` (strict): each final read is possible, but they differ, although all additions had
- *   ended before them.
- * - `no-final-read` (strict): there were final reads, and none succeeded.
+ * Kinds of counter errors:
+ * - `final-read`: a final read is not a possible sum of acknowledged and indeterminate adds.
+ * - `impossible-read` (strict): a non-final read is not a sum of adds invoked before it completed.
+ * - `diverged` (strict): final reads differ although all adds completed before them.
+ * - `no-final-read` (strict): final reads were attempted, but none succeeded.
  */
 export type CounterErrorKind = "final-read" | "impossible-read" | "diverged" | "no-final-read";
 
 export interface CounterError {
   readonly kind: CounterErrorKind;
-  /** Where the completion of the read stands in the history; of its invocation if it has none. */
+  /** History index of the read's completion, or of its invocation if it never completed. */
   readonly operation: number;
   readonly value: Json;
-  /** The nearest sums that were possible, below and above. */
+  /** The closest possible sums below and above the value. */
   readonly nearest: readonly number[];
 }
 
@@ -47,19 +45,19 @@ export interface CounterResult {
   readonly finalReads: readonly Json[];
   /** Possible final reads. */
   readonly acceptable: readonly Range[];
-  /** Whether `acceptable` holds nothing but possible sums. @see RANGES_MAX */
+  /** False if `acceptable` is an over-approximation. @see RANGES_MAX */
   readonly exact: boolean;
   readonly errorCount: number;
   readonly errors: readonly CounterError[];
 }
 
 /**
- * Judges a history of `add` and `read`. Only additions that are known to have failed are left out.
+ * Checks a history of `add` and `read` operations. Only adds that definitely failed are excluded.
  *
- * Strict looks at all reads. A node may lag, so any additions may be missing in one that is not final;
- * what nobody had asked for cannot be in it. Without a final read strict answers `unknown`.
+ * Strict mode also checks non-final reads. They may be stale, but must not include adds that had
+ * not been invoked. Without a final read, strict mode returns `unknown`.
  *
- * @throws RangeError when invocations and completions do not pair up, or a delta is no whole number.
+ * @throws RangeError if the history is malformed or a delta is not an integer.
  *
  * @example
  * ```ts
@@ -78,7 +76,7 @@ export interface CounterResult {
  * console.log(valid, acceptable); // false [ [ 2, 2 ], [ 5, 5 ] ]
  * ```
  */
-export function counter(history: readonly HistoryEvent[], judgement: Judgement): CounterResult {
+export function counter(history: readonly HistoryEvent[], mode: CheckMode): CounterResult {
   const operations = operationsOf(history);
   const adds = operations.filter(({ f, type }) => f === "add" && type !== "fail");
   const finals = operations.filter(({ final, type }) => final && type === "ok");
@@ -86,17 +84,17 @@ export function counter(history: readonly HistoryEvent[], judgement: Judgement):
   const errors: CounterError[] = [];
   for (const read of finals)
     if (!sums.has(read.value)) errors.push(errorOf("final-read", read, sums));
-  let settled = sums.exact || finals.length === 0;
-  if (judgement === "strict") {
-    settled = impossibleReads(history, operations, errors) && settled;
-    if (errors.length === 0) disagreements(adds, finals, errors);
+  let isConclusive = sums.exact || finals.length === 0;
+  if (mode === "strict") {
+    isConclusive = checkIntermediateReads(history, operations, errors) && isConclusive;
+    if (errors.length === 0) checkConvergence(adds, finals, errors);
     const unanswered = operations.find(({ final }) => final);
-    if (finals.length > 0) settled &&= true;
-    else if (unanswered === undefined) settled = false;
+    if (finals.length > 0) isConclusive &&= true;
+    else if (unanswered === undefined) isConclusive = false;
     else errors.push(errorOf("no-final-read", unanswered, sums));
   }
   return {
-    valid: errors.length > 0 ? false : settled ? true : "unknown",
+    valid: errors.length > 0 ? false : isConclusive ? true : "unknown",
     finalReads: finals.toSorted((a, b) => a.completedAt - b.completedAt).map(({ value }) => value),
     acceptable: sums.ranges,
     exact: sums.exact,
@@ -105,17 +103,20 @@ export function counter(history: readonly HistoryEvent[], judgement: Judgement):
   };
 }
 
-/** The acknowledged sum, plus any of the indefinite ones: equal ones together, in powers of two. */
+/**
+ * Computes the acknowledged total plus any subset of indeterminate adds. Equal deltas are batched
+ * in powers of two.
+ */
 function acceptableSums(adds: readonly Operation[]): Sums {
   let acknowledged = 0;
-  const indefinite = new Map<number, number>();
+  const indeterminate = new Map<number, number>();
   for (const { type, value } of adds) {
     const delta = deltaOf(value);
     if (type === "ok") acknowledged += delta;
-    else indefinite.set(delta, (indefinite.get(delta) ?? 0) + 1);
+    else indeterminate.set(delta, (indeterminate.get(delta) ?? 0) + 1);
   }
   const sums = new Sums(acknowledged);
-  for (const [delta, times] of indefinite) {
+  for (const [delta, times] of indeterminate) {
     let left = times;
     for (let part = 1; left > 0; part *= 2) {
       const taken = Math.min(part, left);
@@ -126,27 +127,27 @@ function acceptableSums(adds: readonly Operation[]): Sums {
   return sums;
 }
 
-function impossibleReads(
+function checkIntermediateReads(
   history: readonly HistoryEvent[],
   operations: readonly Operation[],
   errors: CounterError[],
 ): boolean {
-  const begins = new Map(operations.map((operation) => [operation.invokedAt, operation]));
-  const ends = new Map(operations.map((operation) => [operation.completedAt, operation]));
+  const invocations = new Map(operations.map((operation) => [operation.invokedAt, operation]));
+  const completions = new Map(operations.map((operation) => [operation.completedAt, operation]));
   const sums = new Sums(0);
   let exact = true;
   for (const at of history.keys()) {
-    const begun = begins.get(at);
-    if (begun?.f === "add" && begun.type !== "fail") sums.add(deltaOf(begun.argument));
-    const ended = ends.get(at);
-    if (ended?.f !== "read" || ended.type !== "ok" || ended.final) continue;
+    const invoked = invocations.get(at);
+    if (invoked?.f === "add" && invoked.type !== "fail") sums.add(deltaOf(invoked.argument));
+    const completed = completions.get(at);
+    if (completed?.f !== "read" || completed.type !== "ok" || completed.final) continue;
     exact &&= sums.exact;
-    if (!sums.has(ended.value)) errors.push(errorOf("impossible-read", ended, sums));
+    if (!sums.has(completed.value)) errors.push(errorOf("impossible-read", completed, sums));
   }
   return exact;
 }
 
-function disagreements(
+function checkConvergence(
   adds: readonly Operation[],
   finals: readonly Operation[],
   errors: CounterError[],
@@ -172,15 +173,13 @@ function errorOf(kind: CounterErrorKind, read: Operation, sums: Sums): CounterEr
 
 function deltaOf(value: Json): number {
   if (typeof value === "number" && Number.isSafeInteger(value)) return value;
-  const given = isList(value) ? "a list" : stringifyJson(value);
-  throw new RangeError(
-    `cannot add up a counter because deltas must be whole numbers below 2^53: got ${given}`,
-  );
+  const given = isList(value) ? "an array" : stringifyJson(value);
+  throw new RangeError(`counter deltas must be integers below 2^53, got ${given}`);
 }
 
-/** The sums of a number and any subset of the added ones. */
+/** The set of subset sums of the added deltas, offset by a base value. */
 class Sums {
-  /** Ascending, with a gap between any two. */
+  /** Sorted, non-adjacent ranges. */
   ranges: Range[];
   exact = true;
 
@@ -188,11 +187,11 @@ class Sums {
     this.ranges = [[base, base]];
   }
 
-  /** A sum may include this number from now on. */
+  /** Adds a delta that each sum may include or omit. */
   add(delta: number): void {
     if (delta === 0) return;
     const moved = this.ranges.map(([low, high]): Range => [low + delta, high + delta]);
-    const all = merged(this.ranges, moved);
+    const all = mergeRanges(this.ranges, moved);
     this.exact &&= all.length <= RANGES_MAX;
     this.ranges = this.exact ? all : [[all[0]![0], all.at(-1)![1]]];
   }
@@ -203,7 +202,7 @@ class Sums {
     return at < this.ranges.length && this.ranges[at]![0] <= value;
   }
 
-  /** The nearest sums below and above a value that is none. */
+  /** Returns the closest sums below and above a value that is not in the set. */
   around(value: number): number[] {
     const at = this.#firstNotBelow(value);
     const [below, above] = [this.ranges[at - 1]?.[1], this.ranges[at]?.[0]];
@@ -221,8 +220,8 @@ class Sums {
   }
 }
 
-/** Two ascending lists of ranges as one, neighbours joined. */
-function merged(left: readonly Range[], right: readonly Range[]): Range[] {
+/** Merges two sorted range lists, coalescing overlapping and adjacent ranges. */
+function mergeRanges(left: readonly Range[], right: readonly Range[]): Range[] {
   const all: [number, number][] = [];
   let [l, r] = [0, 0];
   while (l < left.length || r < right.length) {

@@ -1,22 +1,25 @@
 /**
- * Echo: every answer must contain the request's text.
+ * Echo checker: each response must contain the request's payload.
  *
  * @module
  */
 import { operationsOf } from "./history.ts";
-import type { Completion, HistoryEvent, Json, Judgement, Verdict } from "./history.ts";
+import type { Completion, HistoryEvent, Json, CheckMode, Verdict } from "./history.ts";
 import { identityOf, isRecord } from "./json_values.ts";
 
-/** Errors shown in full; all are counted. A node that is wrong is wrong every time. */
-export const ECHO_ERRORS_SHOWN_MAX = 32;
+/**
+ * Maximum number of errors listed, because a faulty node tends to fail every request. All are
+ * counted.
+ */
+const ECHO_ERRORS_SHOWN_MAX = 32;
 
 export interface EchoError {
   /** Index of the invocation in the history. */
   readonly operation: number;
   readonly expected: Json;
-  /** The body of the answer, or what stands in its place. */
+  /** The response body, or the operation's recorded value if there was no response. */
   readonly received: Json;
-  /** What became of the operation: an echo that was never answered is an error, too. */
+  /** The completion type. A request without a response is also an error. */
   readonly type: Completion;
 }
 
@@ -27,23 +30,24 @@ export interface EchoResult {
 }
 
 /**
- * Judges a history of `echo`. The value of an ok is the body of the answer, as Maelstrom records it:
- * what counts is its `echo`. Where nothing was asked, compat sees no fault; strict answers `unknown`.
+ * Checks a history of `echo` operations. As in Maelstrom, an ok value is the response body, and
+ * only its `echo` field is compared. An empty history is valid in compat mode and `unknown` in
+ * strict mode.
  *
- * @throws RangeError when invocations and completions do not pair up.
+ * @throws RangeError if the history is malformed.
  */
-export function echo(history: readonly HistoryEvent[], judgement: Judgement): EchoResult {
+export function echo(history: readonly HistoryEvent[], mode: CheckMode): EchoResult {
   const operations = operationsOf(history).filter(({ f }) => f === "echo");
   const errors: EchoError[] = [];
   for (const { type, argument, value, invokedAt } of operations) {
-    const heard = isRecord(value) ? value["echo"] : undefined;
-    if (type === "ok" && heard !== undefined && identityOf(heard) === identityOf(argument))
+    const echoed = isRecord(value) ? value["echo"] : undefined;
+    if (type === "ok" && echoed !== undefined && identityOf(echoed) === identityOf(argument))
       continue;
     errors.push({ operation: invokedAt, expected: argument, received: value, type });
   }
-  const nothing = judgement === "strict" && operations.length === 0;
+  const isInconclusive = mode === "strict" && operations.length === 0;
   return {
-    valid: errors.length > 0 ? false : nothing ? "unknown" : true,
+    valid: errors.length > 0 ? false : isInconclusive ? "unknown" : true,
     errorCount: errors.length,
     errors: errors.slice(0, ECHO_ERRORS_SHOWN_MAX),
   };

@@ -1,7 +1,7 @@
 /**
- * Histories: invocations and completions of clients' operations in order, as Jepsen and Maelstrom
- * record them. The checkers in this folder judge a history after the run; those in
- * coordinator/simulator/invariants watch a run while it lasts.
+ * Jepsen-style histories: ordered invocations and completions of client operations. The checkers in
+ * this directory analyze a history after the run, whereas those in coordinator/simulator/invariants
+ * check a run in progress.
  *
  * @module
  */
@@ -10,20 +10,20 @@ import type { Json } from "../../../robots/engine/json.ts";
 
 export type { Json };
 
-/** How an operation ended: it took effect, it did not, or that is unknown. */
+/** An operation's outcome: it took effect (`ok`), did not (`fail`) or is indeterminate (`info`). */
 export type Completion = "ok" | "fail" | "info";
 
 export interface HistoryEvent {
-  /** A process has one open operation at most, and ends with the first `info`. */
+  /** The client process. It has at most one pending operation and is retired after an `info`. */
   readonly process: number;
   readonly type: "invoke" | Completion;
-  /** The function: `read`, `broadcast`, `txn`. */
+  /** The operation name, such as `read`, `broadcast` or `txn`. */
   readonly f: string;
-  /** The argument when invoked, with the result when ok. */
+  /** The argument of an invocation, or the result of an ok completion. */
   readonly value: Json;
-  /** Nanoseconds since the run began. Order alone counts where there is none. */
+  /** Nanoseconds since the run started. Defaults to the event's index. */
   readonly timeNs?: number;
-  /** One of the reads after all faults have ended. */
+  /** Whether this is a final read, issued after all faults have healed. */
   readonly final?: boolean;
   readonly error?: Json;
 }
@@ -32,28 +32,31 @@ export interface HistoryEvent {
 export interface Operation {
   readonly process: number;
   readonly f: string;
-  /** Positions in the history; `completedAt` is Infinity when the history ends before. */
+  /** History indexes. `completedAt` is Infinity if the operation never completed. */
   readonly invokedAt: number;
   readonly completedAt: number;
   readonly type: Completion;
   /** The value of the invocation. */
   readonly argument: Json;
-  /** The value of the completion, or the argument without one. */
+  /** The completion's value, or the argument if the operation never completed. */
   readonly value: Json;
   readonly invokedNs: number;
   readonly completedNs: number;
   readonly final: boolean;
 }
 
-/** `unknown`: there was no error, but not enough to call the history valid. */
+/**
+ * A checker's result. `unknown` means no error was found, but validity could not be established.
+ */
 export type Verdict = true | false | "unknown";
 
 /**
- * How to judge: as Maelstrom does, or closing its known blind spots (facts are in docs/workbench.md).
+ * `compat` checks exactly as Maelstrom does. `strict` also covers its blind spots (see
+ * docs/workbench.md).
  */
-export type Judgement = "compat" | "strict";
+export type CheckMode = "compat" | "strict";
 
-/** The worst of several: false before unknown before true. */
+/** Merges verdicts: false overrides `unknown`, which overrides true. */
 export function worst(verdicts: Iterable<Verdict>): Verdict {
   let all: Verdict = true;
   for (const verdict of verdicts) {
@@ -64,10 +67,10 @@ export function worst(verdicts: Iterable<Verdict>): Verdict {
 }
 
 /**
- * Pairs every invocation with its completion, in the order of invocations. What is never completed
+ * Pairs invocations with their completions, in invocation order. An operation that never completed
  * counts as `info`.
  *
- * @throws RangeError when a completion has no invocation, or a process invokes while it waits.
+ * @throws RangeError if a completion has no invocation or a process has two pending operations.
  *
  * @example
  * ```ts
@@ -81,15 +84,15 @@ export function worst(verdicts: Iterable<Verdict>): Verdict {
  * ```
  */
 export function operationsOf(history: readonly HistoryEvent[]): Operation[] {
-  const open = new Map<number, number>();
+  const pending = new Map<number, number>();
   const operations: Operation[] = [];
   for (const [at, event] of history.entries()) {
     const { process: client, type, f, value, timeNs = at, final = false } = event;
-    const waiting = open.get(client);
+    const pendingIndex = pending.get(client);
     if (type === "invoke") {
-      if (waiting !== undefined)
-        throw misfit(at, `process ${client} must not invoke while it waits`);
-      open.set(client, operations.length);
+      if (pendingIndex !== undefined)
+        throw invalidHistory(at, `process ${client} already has a pending operation`);
+      pending.set(client, operations.length);
       operations.push({
         process: client,
         f,
@@ -104,21 +107,22 @@ export function operationsOf(history: readonly HistoryEvent[]): Operation[] {
       });
       continue;
     }
-    if (waiting === undefined) throw misfit(at, `process ${client} must have invoked something`);
-    open.delete(client);
-    const begun = operations[waiting]!;
-    operations[waiting] = {
-      ...begun,
+    if (pendingIndex === undefined)
+      throw invalidHistory(at, `process ${client} has no pending operation to complete`);
+    pending.delete(client);
+    const invocation = operations[pendingIndex]!;
+    operations[pendingIndex] = {
+      ...invocation,
       completedAt: at,
       type,
       value,
       completedNs: timeNs,
-      final: begun.final || final,
+      final: invocation.final || final,
     };
   }
   return operations;
 }
 
-function misfit(at: number, rule: string): RangeError {
-  return new RangeError(`cannot read the history because ${rule}: event ${at}`);
+function invalidHistory(at: number, problem: string): RangeError {
+  return new RangeError(`invalid history at event ${at}: ${problem}`);
 }

@@ -1,5 +1,5 @@
 /**
- * Values of histories: which are equal, which comes first, and what they are.
+ * Equality, ordering and type guards for JSON values in histories.
  *
  * @module
  */
@@ -7,7 +7,7 @@ import { isNumber, stringifyJson } from "../../../robots/engine/json.ts";
 import type { Json } from "./history.ts";
 
 /**
- * A key for a map: equal for equal values, whatever the order of an object's keys, and for no others.
+ * Returns a Map key that is equal exactly for deeply equal values, ignoring object key order.
  *
  * @example
  * ```ts
@@ -16,14 +16,14 @@ import type { Json } from "./history.ts";
  * ```
  */
 export function identityOf(value: Json): number | string {
-  // Numbers stay what they are: most histories hold nothing else. Long ones become their digits, and of
-  // other values none does.
+  // Fast path for numbers, the common case. A bigint becomes a digit string, which no other value
+  // can produce.
   return typeof value === "number" ? value : canonical(value);
 }
 
 /**
- * Below 0 when `a` comes first. Kinds in the order null, booleans, numbers, strings, lists, objects;
- * short lists before long ones, as Clojure has it.
+ * Compares two values for sorting. Types sort as null, boolean, number, string, array, object.
+ * Shorter arrays sort first, as in Clojure.
  */
 export function compareJson(a: Json, b: Json): number {
   if (isNumber(a) && isNumber(b)) return a < b ? -1 : a > b ? 1 : 0;
@@ -42,7 +42,7 @@ export function compareJson(a: Json, b: Json): number {
   return left < right ? -1 : left > right ? 1 : 0;
 }
 
-/** Whether a value is a list. The compiler does not follow `Array.isArray` for read-only lists. */
+/** Type guard for arrays, because `Array.isArray` does not narrow readonly arrays. */
 export function isList(value: Json | undefined): value is readonly Json[] {
   return Array.isArray(value);
 }
@@ -51,7 +51,7 @@ export function isRecord(value: Json | undefined): value is { readonly [key: str
   return typeof value === "object" && value !== null && !isList(value);
 }
 
-/** JSON text that is equal for equal values: the keys of objects are in order. */
+/** Serializes a value as canonical JSON, with object keys sorted. */
 export function canonical(value: Json): string {
   if (isList(value)) return `[${value.map(canonical).join(",")}]`;
   if (!isRecord(value)) return stringifyJson(value);

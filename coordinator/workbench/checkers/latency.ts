@@ -1,6 +1,6 @@
 /**
- * Latencies, and their quantiles as Jepsen and Maelstrom define them: the value at place ⌊n·q⌋ of the
- * sorted ones, the last one at most. Nothing is interpolated, and the median of two is the greater.
+ * Latency quantiles as Jepsen and Maelstrom define them: the sorted value at index min(⌊n·q⌋, n -
+ * 1). There is no interpolation, so the median of two values is the larger.
  *
  * @module
  */
@@ -8,13 +8,13 @@ import { stringifyJson } from "../../../robots/engine/json.ts";
 import { operationsOf } from "./history.ts";
 import type { Completion, HistoryEvent } from "./history.ts";
 
-/** The points that Maelstrom reports. */
+/** The quantiles that Maelstrom reports. */
 export const QUANTILES = ["0", "0.5", "0.95", "0.99", "1"] as const;
 
-/** Quantile -> value, in the unit of what was measured. */
+/** Values by quantile, in the unit of the input. */
 export type Quantiles = Readonly<Record<(typeof QUANTILES)[number], number>>;
 
-/** How long operations of one kind with one end took. */
+/** Latencies for one operation name and completion type. */
 export interface Latencies {
   readonly f: string;
   readonly type: Completion;
@@ -22,7 +22,7 @@ export interface Latencies {
   readonly quantilesMs: Quantiles;
 }
 
-/** The five quantiles; `undefined` when there is nothing to rank. */
+/** Computes the five quantiles, or returns `undefined` for empty input. */
 export function quantiles(values: Iterable<number>): Quantiles | undefined {
   const sorted = Float64Array.from(values).toSorted();
   if (sorted.length === 0) return undefined;
@@ -32,9 +32,9 @@ export function quantiles(values: Iterable<number>): Quantiles | undefined {
 }
 
 /**
- * From invocation to completion, for each kind of operation and each end. What never ended is left out.
+ * Computes latencies per operation name and completion type, ignoring incomplete operations.
  *
- * @throws RangeError when invocations and completions do not pair up.
+ * @throws RangeError if the history is malformed.
  */
 export function latencies(history: readonly HistoryEvent[]): Latencies[] {
   const groups = new Map<string, { f: string; type: Completion; ms: number[] }>();

@@ -1,34 +1,36 @@
 /**
- * Registers that can be read, written, and compared and set (`cas`), like a key of lin-kv.
+ * Model of a compare-and-set register, such as one lin-kv key.
  *
  * @module
  */
 import { stringifyJson } from "../../../robots/engine/json.ts";
-import type { Judgement } from "./history.ts";
+import type { CheckMode } from "./history.ts";
 import { isList } from "./json_values.ts";
 import type { SequentialModel } from "./linearizability/model.ts";
 
 /**
- * A register that is null at first. Calls: `read` with the value read, `write` with the value, `cas` with
+ * Creates a register model, initially null, that supports `read`, `write` and `cas` with
  * `[from, to]`.
  *
- * @param judgement `compat`: a read of null fits any state, as in Knossos, where null means that the
- * result is unknown. `strict`: it fits null alone. @default "compat"
+ * @param mode In `compat` mode (the default), a read of null is legal in any state, because Knossos
+ *   treats null as unknown. In `strict` mode, it is legal only if the register is null.
  */
-export function casRegister(judgement: Judgement = "compat"): SequentialModel {
+export function casRegister(mode: CheckMode = "compat"): SequentialModel {
   return {
     init: null,
     transition({ f, value, known }) {
       if (f === "write") return { leaves: value };
       if (f === "read") {
-        const fitsAny = !known || (value === null && judgement === "compat");
-        return fitsAny ? {} : { needs: value };
+        const isAlwaysLegal = !known || (value === null && mode === "compat");
+        return isAlwaysLegal ? {} : { needs: value };
       }
       if (f === "cas" && isList(value) && value.length === 2) {
         return { needs: value[0]!, leaves: value[1]! };
       }
       const given = `${f} ${stringifyJson(value)}`;
-      throw new RangeError(`a register has only read, write, and cas of [from, to]: got ${given}`);
+      throw new RangeError(
+        `register operation must be read, write or cas [from, to], got ${given}`,
+      );
     },
   };
 }

@@ -1,37 +1,43 @@
 /**
- * Sets, after Jepsen's set-full: when was each added element seen, and when not? For broadcast and g-set.
+ * Set checker for the broadcast and g-set workloads, modeled on Jepsen's set-full.
  *
- * An element is *known* from its acknowledgement or from the end of the first read that has it. It is
- * *stable* when the read that began last among those that may miss it has it, *lost* when that read began
- * after it was known and has it not, and else *never read*. It is *stale* when it is stable, but was
- * missing at least a millisecond after it was known.
+ * An element is *known* once its add is acknowledged or a read returns it. It is *stable* if the
+ * last-invoked read that could contain it does, *lost* if that read omits it and was invoked after
+ * it was known, and *never read* otherwise. A stable element is *stale* if a read omitted it at
+ * least 1 ms after it was known.
  *
  * @module
  */
 import { operationsOf } from "./history.ts";
-import type { HistoryEvent, Json, Judgement, Verdict } from "./history.ts";
+import type { HistoryEvent, Json, CheckMode, Verdict } from "./history.ts";
 import { NANOSECONDS_PER_MS, quantiles } from "./latency.ts";
 import type { Quantiles } from "./latency.ts";
-import { elementsOf, gather, readOf } from "./set_full_elements.ts";
+import { elementsOf, scanReads, readOf } from "./set_full_elements.ts";
 import type { SetElement, SetRead } from "./set_full_elements.ts";
-import { setBreaches } from "./set_full_strict.ts";
-import type { SetBreach } from "./set_full_strict.ts";
+import { findSetViolations } from "./set_full_strict.ts";
+import type { SetViolation } from "./set_full_strict.ts";
 import { compareJson } from "./json_values.ts";
 
-/** Elements described in full, the slowest first. All are counted and named. */
-export const ELEMENTS_SHOWN_MAX = 8;
+/**
+ * Maximum number of element timelines reported, highest latency first. All elements are still
+ * listed.
+ */
+const ELEMENTS_SHOWN_MAX = 8;
 
-/** What became of an element. Positions are those in the history. */
+/** The visibility of one element over time. Positions are history indexes. */
 export interface ElementTimeline {
   readonly element: Json;
-  /** The invocation that added it. */
+  /** The invocation of the add. */
   readonly addedAt: number;
-  /** The event since which it is known. */
+  /** The event at which the element became known. */
   readonly knownAt: number | undefined;
-  /** The invocations of the last reads that have it, and that miss it. */
+  /** Invocations of the last read that contained the element and the last read that omitted it. */
   readonly lastPresentAt: number | undefined;
   readonly lastAbsentAt: number | undefined;
-  /** From being known to the last read that misses it (stable) or has it (lost), at least 0. */
+  /**
+   * Time from becoming known to the last read that omitted it (if stable) or contained it (if
+   * lost), at least 0.
+   */
   readonly latencyMs: number;
 }
 
@@ -49,18 +55,18 @@ export interface SetFullResult {
   readonly worstLost: readonly ElementTimeline[];
   readonly stableLatencies: Quantiles | undefined;
   readonly lostLatencies: Quantiles | undefined;
-  /** Elements that stood more than once in one read, with the most that were seen. No failure in compat. */
+  /** Number of elements that appeared more than once in a read. Not a failure in compat mode. */
   readonly duplicatedCount: number;
   readonly duplicated: readonly { readonly element: Json; readonly count: number }[];
-  /** Only in strict. */
-  readonly breaches: readonly SetBreach[];
+  /** Violations found in strict mode. Always empty in compat mode. */
+  readonly breaches: readonly SetViolation[];
 }
 
 /**
- * Judges a history of `broadcast` or `add`, and `read`. Without a stable element the answer is
- * `unknown`, unless something is lost.
+ * Checks a history of `broadcast` or `add` operations and reads. Returns `unknown` if there are no
+ * errors but also no stable elements.
  *
- * @throws RangeError when invocations and completions do not pair up, or an ok read holds no list.
+ * @throws RangeError if the history is malformed or an ok read is not an array.
  *
  * @example
  * ```ts
@@ -77,24 +83,25 @@ export interface SetFullResult {
  * console.log(valid, lost); // false [ 7 ]
  * ```
  */
-export function setFull(history: readonly HistoryEvent[], judgement: Judgement): SetFullResult {
+export function setFull(history: readonly HistoryEvent[], mode: CheckMode): SetFullResult {
   const operations = operationsOf(history);
   const adds = operations.filter(({ f }) => f === "broadcast" || f === "add");
   const reads = operations.filter(({ f, type }) => f === "read" && type === "ok").map(readOf);
   const elements = elementsOf(adds);
-  const duplicated = gather(elements, reads);
-  const told = [...elements.values()].toSorted((a, b) => compareJson(a.value, b.value));
+  const duplicated = scanReads(elements, reads);
+  const sorted = [...elements.values()].toSorted((a, b) => compareJson(a.value, b.value));
   const stable: ElementTimeline[] = [];
   const lost: ElementTimeline[] = [];
   const neverRead: Json[] = [];
-  for (const element of told) {
-    const fate = fateOf(element);
-    if (fate === "stable") stable.push(timelineOf(element, element.lastAbsent));
-    else if (fate === "lost") lost.push(timelineOf(element, element.lastPresent));
+  for (const element of sorted) {
+    const outcome = classify(element);
+    if (outcome === "stable") stable.push(timelineOf(element, element.lastAbsent));
+    else if (outcome === "lost") lost.push(timelineOf(element, element.lastPresent));
     else neverRead.push(element.value);
   }
   const stale = stable.filter(({ latencyMs }) => latencyMs > 0);
-  const breaches = judgement === "strict" ? setBreaches({ adds, reads, elements, duplicated }) : [];
+  const breaches =
+    mode === "strict" ? findSetViolations({ adds, reads, elements, duplicated }) : [];
   return {
     valid: lost.length > 0 || breaches.length > 0 ? false : stable.length === 0 ? "unknown" : true,
     attemptCount: elements.size,
@@ -115,11 +122,11 @@ export function setFull(history: readonly HistoryEvent[], judgement: Judgement):
   };
 }
 
-function fateOf({ knownAt, lastPresent, lastAbsent }: SetElement): "stable" | "lost" | "never" {
+function classify({ knownAt, lastPresent, lastAbsent }: SetElement): "stable" | "lost" | "never" {
   const presentAt = lastPresent?.operation.invokedAt ?? -1;
   const absentAt = lastAbsent?.operation.invokedAt ?? -1;
   if (presentAt > absentAt) return "stable";
-  // A read that began before it was known may have come before the addition.
+  // A read invoked before the element was known may have preceded the add.
   return absentAt > presentAt && absentAt > knownAt ? "lost" : "never";
 }
 
@@ -136,7 +143,7 @@ function timelineOf(element: SetElement, until: SetRead | undefined): ElementTim
   };
 }
 
-/** Of those that were equally slow the last comes first, as in Jepsen. */
+/** Returns the highest-latency timelines. Ties are in reverse order, as in Jepsen. */
 function worstOf(timelines: readonly ElementTimeline[]): ElementTimeline[] {
   const ascending = timelines.toSorted((a, b) => a.latencyMs - b.latencyMs);
   return ascending.toReversed().slice(0, ELEMENTS_SHOWN_MAX);

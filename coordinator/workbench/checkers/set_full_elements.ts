@@ -1,12 +1,12 @@
 /**
- * The elements of a set and the reads that have or miss them, gathered for its checkers.
+ * Tracks which reads contain or omit each set element.
  *
  * @module
  */
 import type { Json, Operation } from "./history.ts";
 import { compareJson, identityOf, isList } from "./json_values.ts";
 
-/** An element while its reads are collected. */
+/** Mutable per-element state, updated while scanning reads. */
 export interface SetElement {
   readonly value: Json;
   readonly addedAt: number;
@@ -14,7 +14,7 @@ export interface SetElement {
   knownNs: number;
   lastPresent: SetRead | undefined;
   lastAbsent: SetRead | undefined;
-  /** The last read that contains it. */
+  /** Number of the most recently scanned read that contained the element. */
   stamp: number;
 }
 
@@ -23,24 +23,27 @@ export interface SetRead {
   readonly values: readonly Json[];
 }
 
-/** An element that stood in one read more than once: where that was worst. */
+/** An element that appeared more than once in a read, with the read that had the most copies. */
 export interface DuplicatedElement {
   readonly element: Json;
   readonly count: number;
   readonly read: number;
 }
 
-/** @throws RangeError when its value is not a list. */
+/** Parses an ok read. @throws RangeError if its value is not an array. */
 export function readOf(operation: Operation): SetRead {
   const { value, completedAt } = operation;
   if (!isList(value))
     throw new RangeError(
-      `cannot read the history because an ok read must hold a list: event ${completedAt}`,
+      `invalid history at event ${completedAt}: an ok read must return an array`,
     );
   return { operation, values: value };
 }
 
-/** In the order of their invocations. An element that is added again begins again, as in Jepsen. */
+/**
+ * Creates the element states in invocation order. Adding an element again resets its state, as in
+ * Jepsen.
+ */
 export function elementsOf(adds: readonly Operation[]): Map<number | string, SetElement> {
   const elements = new Map<number | string, SetElement>();
   for (const { argument, invokedAt } of adds) {
@@ -58,23 +61,24 @@ export function elementsOf(adds: readonly Operation[]): Map<number | string, Set
   }
   for (const { type, argument, completedAt, completedNs } of adds) {
     const element = elements.get(identityOf(argument))!;
-    if (type === "ok" && completedAt > element.addedAt) learn(element, completedAt, completedNs);
+    if (type === "ok" && completedAt > element.addedAt)
+      markKnown(element, completedAt, completedNs);
   }
   return elements;
 }
 
-function learn(element: SetElement, at: number, ns: number): void {
+function markKnown(element: SetElement, at: number, ns: number): void {
   if (at >= element.knownAt) return;
   element.knownAt = at;
   element.knownNs = ns;
 }
 
 /**
- * Goes through the reads, the last one first, so that the first answer for an element is the one that
- * counts. An element waits in a linked list until a read misses it: a read walks over no more than it
- * holds and what it takes out, and all reads together take no longer than reading them.
+ * Updates `elements` from `reads` and returns the duplicates. Reads are scanned in reverse, so the
+ * first match for an element is its last read. Elements stay in a linked list until a read omits
+ * them, which keeps the total time linear in the size of the reads.
  */
-export function gather(
+export function scanReads(
   elements: Map<number | string, SetElement>,
   reads: readonly SetRead[],
 ): DuplicatedElement[] {
@@ -82,24 +86,24 @@ export function gather(
   const next = waiting.map((_, at) => at + 1);
   let head = 0;
   const duplicates = new Map<number | string, DuplicatedElement>();
-  for (const [turn, read] of reads.toReversed().entries()) {
+  for (const [readNumber, read] of reads.toReversed().entries()) {
     const { invokedAt, completedAt, completedNs } = read.operation;
-    const strangers = new Set<number | string>();
+    const unexpected = new Set<number | string>();
     const counts = new Map<number | string, number>();
     for (const value of read.values) {
       const identity = identityOf(value);
       const element = elements.get(identity);
-      let again: boolean;
+      let isDuplicate: boolean;
       if (element !== undefined && element.addedAt < completedAt) {
-        again = element.stamp === turn;
-        element.stamp = turn;
+        isDuplicate = element.stamp === readNumber;
+        element.stamp = readNumber;
         element.lastPresent ??= read;
-        learn(element, completedAt, completedNs);
+        markKnown(element, completedAt, completedNs);
       } else {
-        again = strangers.has(identity);
-        strangers.add(identity);
+        isDuplicate = unexpected.has(identity);
+        unexpected.add(identity);
       }
-      if (!again) continue;
+      if (!isDuplicate) continue;
       const count = (counts.get(identity) ?? 1) + 1;
       counts.set(identity, count);
       if (count > (duplicates.get(identity)?.count ?? 1))
@@ -109,7 +113,7 @@ export function gather(
     for (let at = head; at < waiting.length; at = next[at]!) {
       const element = waiting[at]!;
       if (element.addedAt > completedAt) break;
-      if (element.stamp === turn) {
+      if (element.stamp === readNumber) {
         before = at;
         continue;
       }

@@ -1,9 +1,9 @@
 /**
- * Errors that set-full does not detect: duplicates in one read, elements that were never added, an
- * element that disappears for a client, and final reads that lack one.
+ * Detects errors that set-full misses: duplicates within a read, elements that were never added,
+ * nonmonotonic reads and incomplete final reads.
  *
- * It assumes that a process only uses one node, as in Maelstrom: a node may show an element late,
- * but it must not hide it again.
+ * Assumes that each process uses a single node, as in Maelstrom. A node may return an element late,
+ * but must not omit it afterward.
  *
  * @module
  */
@@ -11,8 +11,8 @@ import type { Json, Operation } from "./history.ts";
 import type { DuplicatedElement, SetElement, SetRead } from "./set_full_elements.ts";
 import { identityOf } from "./json_values.ts";
 
-/** Elements shown for each kind of breach. All are counted. */
-export const BREACHES_SHOWN_MAX = 32;
+/** Maximum elements listed per kind of violation. All are counted. */
+const VIOLATIONS_SHOWN_MAX = 32;
 
 /**
  * - `duplicated`: an element occurs more than once in one read.
@@ -21,33 +21,38 @@ export const BREACHES_SHOWN_MAX = 32;
  * - `forgotten`: a process reads an element, and a later read lacks it.
  * - `missing-at-the-end`: an element was known before a final read began, which lacks it.
  */
-export type SetBreachKind =
+export type SetViolationKind =
   | "duplicated"
   | "phantom"
   | "failed-yet-read"
   | "forgotten"
   | "missing-at-the-end";
 
-export interface SetBreach {
-  readonly kind: SetBreachKind;
-  /** Affected elements. */
+export interface SetViolation {
+  readonly kind: SetViolationKind;
+  /** Number of affected elements. */
   readonly count: number;
-  /** Element, and where the first read that shows the breach was invoked. */
+  /** Example elements, each with the invocation index of the first offending read. */
   readonly shown: readonly { readonly element: Json; readonly read: number }[];
 }
 
 /** The elements and reads of a history. */
-export interface SetBooks {
+export interface SetHistory {
   readonly adds: readonly Operation[];
   readonly reads: readonly SetRead[];
   readonly elements: ReadonlyMap<number | string, SetElement>;
   readonly duplicated: readonly DuplicatedElement[];
 }
 
-/** All breaches, one entry for each kind that was found. */
-export function setBreaches({ adds, reads, elements, duplicated }: SetBooks): SetBreach[] {
-  const found = new Map<SetBreachKind, Map<number | string, { element: Json; read: number }>>();
-  const add = (kind: SetBreachKind, element: Json, read: number) => {
+/** Returns one entry per kind of violation found. */
+export function findSetViolations({
+  adds,
+  reads,
+  elements,
+  duplicated,
+}: SetHistory): SetViolation[] {
+  const found = new Map<SetViolationKind, Map<number | string, { element: Json; read: number }>>();
+  const add = (kind: SetViolationKind, element: Json, read: number) => {
     const identity = identityOf(element);
     const group = found.get(kind) ?? new Map<number | string, { element: Json; read: number }>();
     if (!group.has(identity)) group.set(identity, { element, read });
@@ -55,43 +60,44 @@ export function setBreaches({ adds, reads, elements, duplicated }: SetBooks): Se
   };
   for (const { element, read } of duplicated) add("duplicated", element, read);
 
-  /** When it was first to be added, and whether every try has failed. */
-  const tries = new Map<number | string, { readonly begunAt: number; failed: boolean }>();
+  /** Per element: the first add's invocation index, and whether every add failed. */
+  const attempts = new Map<number | string, { readonly invokedAt: number; failed: boolean }>();
   for (const { argument, invokedAt, type } of adds) {
     const identity = identityOf(argument);
-    const of = tries.get(identity) ?? { begunAt: invokedAt, failed: true };
-    of.failed &&= type === "fail";
-    tries.set(identity, of);
+    const attempt = attempts.get(identity) ?? { invokedAt, failed: true };
+    attempt.failed &&= type === "fail";
+    attempts.set(identity, attempt);
   }
   const known = [...elements].toSorted(([, a], [, b]) => a.knownAt - b.knownAt);
-  /** What a process read last: whatever it read before and is not in there has been reported. */
-  const lastOf = new Map<number, readonly Json[]>();
+  /** Each process's previous read. Elements that disappeared earlier have already been reported. */
+  const previousReads = new Map<number, readonly Json[]>();
   for (const { operation, values } of reads) {
     const { process: client, invokedAt, completedAt, final } = operation;
-    const held = new Set<number | string>();
+    const present = new Set<number | string>();
     for (const value of values) {
       const identity = identityOf(value);
-      held.add(identity);
-      const tried = tries.get(identity);
-      if (tried === undefined || tried.begunAt > completedAt) add("phantom", value, invokedAt);
-      else if (tried.failed) add("failed-yet-read", value, invokedAt);
+      present.add(identity);
+      const attempt = attempts.get(identity);
+      if (attempt === undefined || attempt.invokedAt > completedAt)
+        add("phantom", value, invokedAt);
+      else if (attempt.failed) add("failed-yet-read", value, invokedAt);
     }
-    for (const value of lastOf.get(client) ?? []) {
+    for (const value of previousReads.get(client) ?? []) {
       const identity = identityOf(value);
       // Elements that should not have been visible may disappear.
-      if (!held.has(identity) && tries.get(identity)?.failed === false)
+      if (!present.has(identity) && attempts.get(identity)?.failed === false)
         add("forgotten", value, invokedAt);
     }
-    lastOf.set(client, values);
+    previousReads.set(client, values);
     if (!final) continue;
     for (const [identity, { value, knownAt }] of known) {
       if (knownAt > invokedAt) break;
-      if (!held.has(identity)) add("missing-at-the-end", value, invokedAt);
+      if (!present.has(identity)) add("missing-at-the-end", value, invokedAt);
     }
   }
   return [...found].map(([kind, group]) => ({
     kind,
     count: group.size,
-    shown: [...group.values()].slice(0, BREACHES_SHOWN_MAX),
+    shown: [...group.values()].slice(0, VIOLATIONS_SHOWN_MAX),
   }));
 }

@@ -1,12 +1,12 @@
 /**
- * Counts the successes of each kind of operation, like Jepsen's `stats`: a kind without any success
- * was not tested, so it counts as a failure.
+ * Counts outcomes per operation name, like Jepsen's `stats` checker. An operation that never
+ * succeeded was not tested, which makes the history invalid.
  *
  * @module
  */
 import type { Completion, HistoryEvent, Verdict } from "./history.ts";
 
-/** Completed operations. What never ended is not counted. */
+/** Counts of completed operations by outcome. */
 export interface OutcomeCounts {
   readonly count: number;
   readonly okCount: number;
@@ -16,16 +16,16 @@ export interface OutcomeCounts {
 }
 
 export interface Stats extends OutcomeCounts {
-  /** By function, sorted by name. Includes those that are not judged. */
+  /** Counts per operation name, sorted by name. Includes exempt operations. */
   readonly byF: ReadonlyMap<string, OutcomeCounts>;
 }
 
 /**
  * Counts completions.
  *
- * @param unjudged Kinds that need not succeed, as Jepsen's kafka test leaves out `crash`.
+ * @param exempt Operations that need not succeed, like `crash` in Jepsen's Kafka test.
  */
-export function stats(history: readonly HistoryEvent[], unjudged: readonly string[] = []): Stats {
+export function stats(history: readonly HistoryEvent[], exempt: readonly string[] = []): Stats {
   const tallies = new Map<string, Tally>();
   for (const { f, type } of history) {
     if (type === "invoke") continue;
@@ -41,7 +41,7 @@ export function stats(history: readonly HistoryEvent[], unjudged: readonly strin
   }
   const names = [...tallies.keys()].toSorted();
   const byF = new Map(names.map((f) => [f, countsOf(tallies.get(f)!)]));
-  const valid = names.every((f) => unjudged.includes(f) || byF.get(f)!.okCount > 0);
+  const valid = names.every((f) => exempt.includes(f) || byF.get(f)!.okCount > 0);
   return { ...countsOf(all), valid, byF };
 }
 

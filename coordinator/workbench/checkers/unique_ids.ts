@@ -1,19 +1,19 @@
 /**
- * Unique ids: a generated id must never be generated again.
+ * Unique ID checker: no ID may be generated twice.
  *
  * @module
  */
 import { operationsOf } from "./history.ts";
 import { compareJson, identityOf } from "./json_values.ts";
-import type { HistoryEvent, Json, Judgement, Verdict } from "./history.ts";
+import type { HistoryEvent, Json, CheckMode, Verdict } from "./history.ts";
 
-/** Duplicates shown in full, the worst first: as many as Jepsen shows. All are counted. */
-export const DUPLICATED_SHOWN_MAX = 48;
+/** Maximum duplicates listed, most frequent first, as in Jepsen. All are counted. */
+const DUPLICATED_SHOWN_MAX = 48;
 
 export interface DuplicatedId {
   readonly id: Json;
   readonly count: number;
-  /** Positions in the history of the answers that held it. */
+  /** History indexes of the completions that returned this ID. */
   readonly operations: readonly number[];
 }
 
@@ -23,44 +23,44 @@ export interface UniqueIdsResult {
   readonly acknowledgedCount: number;
   readonly duplicatedCount: number;
   readonly duplicated: readonly DuplicatedId[];
-  /** The least and the greatest id; `undefined` when there is none. */
+  /** The smallest and largest ID, or `undefined` if there are none. */
   readonly range: readonly [Json, Json] | undefined;
 }
 
 /**
- * Judges a history of `generate`. Where nothing was ever generated, compat sees no fault; strict
- * answers `unknown`.
+ * Checks a history of `generate` operations. If no ID was generated, the history is valid in compat
+ * mode and `unknown` in strict mode.
  *
- * @throws RangeError when invocations and completions do not pair up.
+ * @throws RangeError if the history is malformed.
  */
-export function uniqueIds(history: readonly HistoryEvent[], judgement: Judgement): UniqueIdsResult {
+export function uniqueIds(history: readonly HistoryEvent[], mode: CheckMode): UniqueIdsResult {
   const operations = operationsOf(history).filter(({ f }) => f === "generate");
-  const given = operations.filter(({ type }) => type === "ok");
-  const holders = new Map<number | string, { id: Json; operations: number[] }>();
+  const acknowledged = operations.filter(({ type }) => type === "ok");
+  const byId = new Map<number | string, { id: Json; operations: number[] }>();
   let range: [Json, Json] | undefined;
-  for (const { value, completedAt } of given) {
+  for (const { value, completedAt } of acknowledged) {
     range = [
       range === undefined || compareJson(value, range[0]) < 0 ? value : range[0],
       range === undefined || compareJson(value, range[1]) > 0 ? value : range[1],
     ];
     const identity = identityOf(value);
-    const holder = holders.get(identity);
-    if (holder === undefined) holders.set(identity, { id: value, operations: [completedAt] });
-    else holder.operations.push(completedAt);
+    const entry = byId.get(identity);
+    if (entry === undefined) byId.set(identity, { id: value, operations: [completedAt] });
+    else entry.operations.push(completedAt);
   }
-  const duplicated = [...holders.values()]
-    .filter((holder) => holder.operations.length > 1)
-    .map((holder) => ({
-      id: holder.id,
-      count: holder.operations.length,
-      operations: holder.operations.toSorted((a, b) => a - b),
+  const duplicated = [...byId.values()]
+    .filter((entry) => entry.operations.length > 1)
+    .map((entry) => ({
+      id: entry.id,
+      count: entry.operations.length,
+      operations: entry.operations.toSorted((a, b) => a - b),
     }))
     .toSorted((a, b) => b.count - a.count);
-  const nothing = judgement === "strict" && given.length === 0;
+  const isInconclusive = mode === "strict" && acknowledged.length === 0;
   return {
-    valid: duplicated.length > 0 ? false : nothing ? "unknown" : true,
+    valid: duplicated.length > 0 ? false : isInconclusive ? "unknown" : true,
     attemptedCount: operations.length,
-    acknowledgedCount: given.length,
+    acknowledgedCount: acknowledged.length,
     duplicatedCount: duplicated.length,
     duplicated: duplicated.slice(0, DUPLICATED_SHOWN_MAX),
     range,

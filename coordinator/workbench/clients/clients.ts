@@ -1,7 +1,7 @@
 /**
- * The clients of a test. Each thread performs one operation at a time, sends its requests to one node, and
- * writes invocation and completion into the history. As in Jepsen, a thread whose operation stays open
- * continues as a new process with a new client.
+ * Test clients. Each thread performs one operation at a time against one node and records the
+ * invocation and completion in the history. As in Jepsen, after an indeterminate operation the
+ * thread continues as a new process with a new client.
  *
  * @module
  */
@@ -11,48 +11,52 @@ import type { Content } from "../../../robots/node/node.ts";
 import type { HistoryEvent, Json } from "../checkers/history.ts";
 import { type Cancel, type Clock, NS_PER_MS } from "../clock/clock.ts";
 import type { Envelope } from "../network/envelope.ts";
-import { type MissedAnswer, type MissedAnswers, toldMissed } from "./missed_answers.ts";
+import {
+  type UnmatchedResponse,
+  type UnmatchedResponses,
+  formatUnmatched,
+} from "./unmatched_responses.ts";
 import type { Network } from "../network/network.ts";
-import type { BadAnswer } from "../record/record.ts";
+import type { BadResponse } from "../record/record.ts";
 import {
   type Invocation,
   type Client,
   type ClientProtocol,
-  type Done,
-  MalformedAnswer,
+  type Completion,
+  MalformedResponseError,
 } from "../workload.ts";
 import type { Worker, Workload } from "../workload.ts";
 
-/** Timeout of a request, as in Maelstrom. */
+/** Request timeout, the same as Maelstrom's. */
 export const CLIENT_TIMEOUT_MS = 5000;
 
 export interface ClientsOptions {
   readonly clock: Clock;
   readonly network: Network;
   readonly workload: Workload;
-  readonly missed: MissedAnswers;
+  readonly unmatched: UnmatchedResponses;
   readonly nodes: readonly string[];
   readonly concurrency: number;
-  /** Gives each client its name. */
+  /** Allocates a unique client name. */
   readonly clientName: () => string;
   readonly write: (event: HistoryEvent) => void;
-  readonly opened: (process: number, node: string) => void;
-  readonly badAnswer: (bad: BadAnswer) => void;
-  /** Some thread became free. */
-  readonly freed: (thread: number) => void;
+  readonly onOpen: (process: number, node: string) => void;
+  readonly onBadResponse: (bad: BadResponse) => void;
+  /** Called when a thread becomes idle. */
+  readonly onIdle: (thread: number) => void;
 }
 
-/** A request without an answer yet. */
-interface Waiting {
+/** A request that is awaiting its response. */
+interface PendingRequest {
   readonly messageId: number;
-  readonly heard: (body: Body) => void;
+  readonly onResponse: (body: Body) => void;
   readonly cancel: Cancel;
 }
 
-/** An operation that was invoked and is not completed. */
-interface OpenOperation {
+/** An operation that has been invoked but has not completed. */
+interface PendingOperation {
   readonly invocation: Invocation;
-  /** Position in the history. */
+  /** Index of the invocation in the history. */
   readonly invokedAt: number;
   readonly protocol: ClientProtocol;
 }
@@ -62,22 +66,25 @@ interface Thread {
   process: number;
   node: string;
   name: string;
-  /** The client before this one: as in Jepsen it stays until this one has something to do. */
-  former: string | undefined;
+  /**
+   * Name of the thread's previous client. As in Jepsen, it stays connected until the next operation
+   * starts.
+   */
+  previousName: string | undefined;
   client: Client;
   lastMessageId: number;
-  /** Answers to it and to those before it are too late. */
-  lastUnanswered: number;
-  waiting: Waiting | undefined;
-  /** What it performs now. */
-  operation: OpenOperation | undefined;
+  /** ID of the last request that timed out. Responses to this and earlier requests are late. */
+  lastTimedOutId: number;
+  pending: PendingRequest | undefined;
+  /** The operation in progress. */
+  operation: PendingOperation | undefined;
 }
 
-/** All clients of a run. */
+/** Pool of client threads for one run. */
 export class Clients {
   readonly #options: ClientsOptions;
   readonly #threads: Thread[] = [];
-  /** Events written so far: positions in the history. */
+  /** Number of events recorded so far, which is also the next history index. */
   #written = 0;
 
   constructor(options: ClientsOptions) {
@@ -103,57 +110,60 @@ export class Clients {
     return { thread: index, process: client, node, nowNs: this.#options.clock.nowNs() };
   }
 
-  /** Sends a greeting from every thread and waits for the answers; resolves with what went wrong. */
-  async greet(greeting: Content, answer: string): Promise<string | undefined> {
-    const heard = this.#threads.map(
+  /** Sends the setup request from every thread. Resolves with the first error message, if any. */
+  async setUp(setupRequest: Content, responseType: string): Promise<string | undefined> {
+    const results = this.#threads.map(
       (thread) =>
         new Promise<string | undefined>((resolve) => {
-          this.#request(thread, greeting, (body, missed) => {
-            if (body?.type === answer) resolve(undefined);
+          this.#request(thread, setupRequest, (body, unmatched) => {
+            if (body?.type === responseType) resolve(undefined);
             else
               resolve(
-                `${thread.node} must answer ${greeting.type} with ${answer}: ${told(body, missed)}`,
+                `${thread.node} must respond to ${setupRequest.type} with ${responseType}: ${describeResponse(body, unmatched)}`,
               );
           });
         }),
     );
-    return (await Promise.all(heard)).find((problem) => problem !== undefined);
+    return (await Promise.all(results)).find((problem) => problem !== undefined);
   }
 
-  /** Begins an operation on a free thread. */
+  /** Starts an operation on an idle thread. */
   perform(index: number, invocation: Invocation): void {
     const thread = this.#threads[index]!;
-    this.#closeFormer(thread);
+    this.#closePrevious(thread);
     const protocol = thread.client.perform(invocation);
     thread.operation = { invocation, invokedAt: this.#written, protocol };
     this.#write(thread, invocation, "invoke", invocation.value);
     this.#step(thread);
   }
 
-  /** Gives up all requests and leaves the network. */
+  /** Cancels pending requests and detaches all clients from the network. */
   close(): void {
     for (const thread of this.#threads) {
-      thread.waiting?.cancel();
-      thread.waiting = undefined;
-      this.#closeFormer(thread);
+      thread.pending?.cancel();
+      thread.pending = undefined;
+      this.#closePrevious(thread);
       this.#options.network.detach(thread.name);
     }
   }
 
-  #closeFormer(thread: Thread): void {
-    if (thread.former !== undefined) this.#options.network.detach(thread.former);
-    thread.former = undefined;
+  #closePrevious(thread: Thread): void {
+    if (thread.previousName !== undefined) this.#options.network.detach(thread.previousName);
+    thread.previousName = undefined;
   }
 
-  /** Lets the protocol take an answer, and sends its next request or completes the operation. */
-  #step(thread: Thread, request: Json = null, answer?: Body): void {
+  /**
+   * Passes a response to the client protocol, then sends its next request or completes the
+   * operation.
+   */
+  #step(thread: Thread, request: Json = null, response?: Body): void {
     const { protocol } = thread.operation!;
     let next;
     try {
-      next = answer === undefined ? protocol.next() : protocol.next(answer);
+      next = response === undefined ? protocol.next() : protocol.next(response);
     } catch (error) {
-      if (!(error instanceof MalformedAnswer)) throw error;
-      this.#badAnswer(thread, request, (answer ?? null) as Json, error.message);
+      if (!(error instanceof MalformedResponseError)) throw error;
+      this.#reportBadResponse(thread, request, (response ?? null) as Json, error.message);
       this.#complete(thread, "info", undefined, ["malformed-answer", error.message]);
       return;
     }
@@ -162,48 +172,50 @@ export class Clients {
       return;
     }
     const content = next.value;
-    this.#request(thread, content, (body, missed) => {
-      if (missed !== undefined) {
-        const reason = `cannot use the answer because ${missed.reason}`;
-        this.#badAnswer(thread, content as Json, missed.answer, reason);
+    this.#request(thread, content, (body, unmatched) => {
+      if (unmatched !== undefined) {
+        const reason = `invalid response: ${unmatched.reason}`;
+        this.#reportBadResponse(thread, content as Json, unmatched.response, reason);
       }
       if (body === undefined) this.#fail(thread, false, "net-timeout");
-      else if (body.type === "error") this.#failAs(thread, content as Json, body);
+      else if (body.type === "error") this.#failWithError(thread, content as Json, body);
       else this.#step(thread, content as Json, body);
     });
   }
 
-  #badAnswer(thread: Thread, request: Json, answer: Json, reason: string): void {
-    this.#options.badAnswer({
+  #reportBadResponse(thread: Thread, request: Json, response: Json, reason: string): void {
+    this.#options.onBadResponse({
       node: thread.node,
       atNs: this.#options.clock.nowNs(),
       event: thread.operation!.invokedAt,
       request: { ...(request as object), msg_id: thread.lastMessageId },
-      answer,
+      response,
       reason,
     });
   }
 
-  /** Takes the answer's error. */
-  #failAs(thread: Thread, request: Json, body: Body): void {
+  /** Completes the operation with the error in the response body. */
+  #failWithError(thread: Thread, request: Json, body: Body): void {
     const { code = null, text = null } = body as { readonly code?: Json; readonly text?: Json };
     const isNumber = typeof code === "number";
     if (!isNumber) {
-      const reason = `${CODE_MUST_BE}: got ${stringifyJson(code)}`;
-      this.#badAnswer(thread, request, body as Json, reason);
+      const reason = `${INVALID_ERROR_CODE}, got ${stringifyJson(code)}`;
+      this.#reportBadResponse(thread, request, body as Json, reason);
     }
     const number = isNumber ? code : Number.NaN;
     this.#fail(thread, isDefinite(number), [errorName(number), text]);
   }
 
-  /** What failed for certain is `fail`; what changes nothing may count as failed, too. */
+  /**
+   * Records `fail` if the error is definite or the operation has no side effects, otherwise `info`.
+   */
   #fail(thread: Thread, isDefiniteFailure: boolean, error: Json): void {
     const { f } = thread.operation!.invocation;
     const isFailure = isDefiniteFailure || this.#options.workload.idempotent.includes(f);
     this.#complete(thread, isFailure ? "fail" : "info", undefined, error);
   }
 
-  #complete(thread: Thread, type: Done["type"], result?: Json, error?: Json): void {
+  #complete(thread: Thread, type: Completion["type"], result?: Json, error?: Json): void {
     const { invocation } = thread.operation!;
     const value = result === undefined ? invocation.value : result;
     this.#write(thread, invocation, type, value, error);
@@ -212,11 +224,11 @@ export class Clients {
       const { index, name } = thread;
       this.#threads[index] = this.#open(index, thread.process + this.#options.concurrency, name);
     }
-    this.#options.freed(thread.index);
+    this.#options.onIdle(thread.index);
   }
 
-  #open(index: number, id: number, former?: string): Thread {
-    const { nodes, network, workload, clientName, clock, opened } = this.#options;
+  #open(index: number, id: number, previousName?: string): Thread {
+    const { nodes, network, workload, clientName, clock, onOpen } = this.#options;
     const node = nodes[id % nodes.length]!;
     const worker: Worker = { thread: index, process: id, node, nowNs: clock.nowNs() };
     const thread: Thread = {
@@ -224,58 +236,66 @@ export class Clients {
       process: id,
       node,
       name: clientName(),
-      former,
+      previousName,
       client: workload.newClient(worker),
       lastMessageId: 0,
-      lastUnanswered: 0,
-      waiting: undefined,
+      lastTimedOutId: 0,
+      pending: undefined,
       operation: undefined,
     };
     network.attach(thread.name, {
       kind: "client",
       deliver: (envelope) => {
-        const { waiting } = thread;
+        const { pending } = thread;
         const { body } = envelope;
-        if (waiting === undefined || body.in_reply_to !== waiting.messageId) {
-          this.#heardNothing(thread, envelope);
+        if (pending === undefined || body.in_reply_to !== pending.messageId) {
+          this.#recordUnmatched(thread, envelope);
           return;
         }
-        thread.waiting = undefined;
-        waiting.cancel();
-        waiting.heard(body);
+        thread.pending = undefined;
+        pending.cancel();
+        pending.onResponse(body);
       },
     });
-    opened(id, node);
+    onOpen(id, node);
     return thread;
   }
 
-  /** Takes down what is no answer, unless it came too late or is the second copy of one. */
-  #heardNothing(thread: Thread, envelope: Envelope): void {
+  /**
+   * Records a message that matches no pending request. Late and duplicate responses are ignored.
+   */
+  #recordUnmatched(thread: Thread, envelope: Envelope): void {
     const { src, writer = src, body } = envelope;
-    const { node, waiting, lastMessageId, lastUnanswered } = thread;
-    const done = waiting === undefined ? lastMessageId : lastUnanswered;
+    const { node, pending, lastMessageId, lastTimedOutId } = thread;
+    const done = pending === undefined ? lastMessageId : lastTimedOutId;
     const { in_reply_to: id } = body;
     const isOwn = writer === node && typeof id === "number" && id > 0;
     if (isOwn && id <= done) return;
-    this.#options.missed.note(writer, envelope, this.#options.clock.nowNs(), !isOwn);
+    this.#options.unmatched.record(writer, envelope, this.#options.clock.nowNs(), !isOwn);
   }
 
-  /** Asks the thread's node; hears the answer, or nothing when none comes in time. */
+  /**
+   * Sends a request to the thread's node. The callback receives the response, or `undefined` on
+   * timeout.
+   */
   #request(
     thread: Thread,
     content: Content,
-    heard: (body: Body | undefined, missed?: MissedAnswer) => void,
+    onResponse: (body: Body | undefined, unmatched?: UnmatchedResponse) => void,
   ): void {
-    const { clock, network, workload, missed } = this.#options;
+    const { clock, network, workload, unmatched } = this.#options;
     const messageId = ++thread.lastMessageId;
     const timeoutNs = (workload.timeoutMs ?? CLIENT_TIMEOUT_MS) * NS_PER_MS;
     const sentNs = clock.nowNs();
     const cancel = clock.at(sentNs + timeoutNs, () => {
-      thread.waiting = undefined;
-      thread.lastUnanswered = messageId;
-      heard(undefined, missed.of({ client: thread.name, node: thread.node, messageId, sentNs }));
+      thread.pending = undefined;
+      thread.lastTimedOutId = messageId;
+      onResponse(
+        undefined,
+        unmatched.find({ client: thread.name, node: thread.node, messageId, sentNs }),
+      );
     });
-    thread.waiting = { messageId, heard, cancel };
+    thread.pending = { messageId, onResponse, cancel };
     network.send({ src: thread.name, dest: thread.node, body: { ...content, msg_id: messageId } });
   }
 
@@ -299,9 +319,9 @@ export class Clients {
   }
 }
 
-const CODE_MUST_BE = "cannot use the answer because an error's code must be a number, such as 11";
+const INVALID_ERROR_CODE = "invalid response: error code must be a number";
 
-function told(body: Body | undefined, missed?: MissedAnswer): string {
-  if (missed !== undefined) return toldMissed(missed);
-  return body === undefined ? "it did not answer in time" : `got ${stringifyJson(body)}`;
+function describeResponse(body: Body | undefined, unmatched?: UnmatchedResponse): string {
+  if (unmatched !== undefined) return formatUnmatched(unmatched);
+  return body === undefined ? "request timed out" : `got ${stringifyJson(body)}`;
 }

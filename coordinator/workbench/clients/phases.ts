@@ -1,5 +1,6 @@
 /**
- * Schedules operations: at a rate, staggered as in Jepsen, as fast as clients can, or from a script.
+ * Schedules operations in one of three ways: rate-limited with Jepsen-style staggering,
+ * unthrottled, or from a script.
  *
  * @module
  */
@@ -9,10 +10,12 @@ import { type Cancel, type Clock, NS_PER_MS, NS_PER_S } from "../clock/clock.ts"
 import type { Clients } from "./clients.ts";
 import type { Invocation, OperationGenerator } from "../workload.ts";
 
-/** Pause before asking again a generator that said `later` although every client is idle. */
-const LATER_MS = 10;
+/**
+ * Retry delay when the generator returns `later` and no completion is pending to trigger a retry.
+ */
+const RETRY_DELAY_MS = 10;
 
-/** An operation with its time and thread, to be performed again in a replay. */
+/** An invocation with its time and thread, recorded for replay. */
 export interface ScriptedInvocation {
   readonly atNs: number;
   readonly thread: number;
@@ -22,46 +25,46 @@ export interface ScriptedInvocation {
 /** A running phase. */
 export interface Phase {
   /** Called when a thread has completed its operation. */
-  freed(thread: number): void;
+  onIdle(thread: number): void;
   /** Called for each event of the history. */
-  heard(event: HistoryEvent): void;
-  /** Stops generating operations; open ones may complete. */
+  onEvent(event: HistoryEvent): void;
+  /** Stops generating operations. Pending operations may still complete. */
   end(): void;
-  /** Resolves once it has ended and no operation is open. */
-  readonly over: Promise<void>;
+  /** Resolves when the phase has ended and no operations are pending. */
+  readonly finished: Promise<void>;
 }
 
 interface PhaseOptions {
   readonly clock: Clock;
   readonly clients: Clients;
   readonly source: OperationGenerator;
-  readonly begun: (begun: ScriptedInvocation) => void;
+  readonly onInvoke: (invocation: ScriptedInvocation) => void;
 }
 
-/** What phases have in common: when they are over. */
+/** Completion tracking shared by all phases. */
 abstract class BasePhase implements Phase {
   protected readonly clock: Clock;
   protected readonly clients: Clients;
   protected readonly source: OperationGenerator;
-  readonly #begun: (begun: ScriptedInvocation) => void;
-  readonly over: Promise<void>;
+  readonly #onInvoke: (invocation: ScriptedInvocation) => void;
+  readonly finished: Promise<void>;
   #settle: () => void = () => {};
   protected isEnding = false;
 
-  constructor({ clock, clients, source, begun }: PhaseOptions) {
+  constructor({ clock, clients, source, onInvoke }: PhaseOptions) {
     this.clock = clock;
     this.clients = clients;
     this.source = source;
-    this.#begun = begun;
-    this.over = new Promise((resolve) => {
+    this.#onInvoke = onInvoke;
+    this.finished = new Promise((resolve) => {
       this.#settle = resolve;
     });
   }
 
-  abstract freed(thread: number): void;
+  abstract onIdle(thread: number): void;
 
-  heard(event: HistoryEvent): void {
-    this.source.heard?.(event);
+  onEvent(event: HistoryEvent): void {
+    this.source.onEvent?.(event);
   }
 
   end(): void {
@@ -74,53 +77,53 @@ abstract class BasePhase implements Phase {
   }
 
   protected begin(thread: number, ask: Invocation): void {
-    this.#begun({ atNs: this.clock.nowNs(), thread, ask });
+    this.#onInvoke({ atNs: this.clock.nowNs(), thread, ask });
     this.clients.perform(thread, ask);
   }
 }
 
 /**
- * Operations at a rate, with pauses drawn uniformly from 0 to twice their mean. If all threads are busy, the
- * next operation waits for the first free one; missed operations are not made up for.
+ * Starts operations at a target rate, with delays drawn uniformly from 0 to twice the mean. If all
+ * threads are busy, the next operation waits for an idle thread. Missed operations are skipped.
  */
 export class RateLimited extends BasePhase {
   readonly #meanNs: number;
-  readonly #draws: KeyedRandom;
+  readonly #random: KeyedRandom;
   #slot = 0;
   #dueNs: number;
   #isDue = false;
-  #timer: Cancel = () => {};
+  #cancelTimer: Cancel = () => {};
 
   constructor(options: PhaseOptions & { readonly rate: number; readonly seed: string }) {
     super(options);
     this.#meanNs = NS_PER_S / options.rate;
-    this.#draws = new KeyedRandom(`${options.seed}:operations`);
+    this.#random = new KeyedRandom(`${options.seed}:operations`);
     this.#dueNs = this.clock.nowNs();
-    this.#wait();
+    this.#scheduleNext();
   }
 
-  freed(): void {
-    if (this.#isDue) this.#due();
+  onIdle(): void {
+    if (this.#isDue) this.#onDue();
     this.settleIfIdle();
   }
 
   override end(): void {
-    this.#timer();
+    this.#cancelTimer();
     this.#isDue = false;
     super.end();
   }
 
-  #wait(): void {
+  #scheduleNext(): void {
     this.#slot += 1;
-    this.#draws.select(this.#slot, 0);
-    this.#dueNs += Math.round(2 * this.#meanNs * this.#draws.next());
-    this.#timer = this.clock.at(this.#dueNs, () => this.#due());
+    this.#random.select(this.#slot, 0);
+    this.#dueNs += Math.round(2 * this.#meanNs * this.#random.next());
+    this.#cancelTimer = this.clock.at(this.#dueNs, () => this.#onDue());
   }
 
-  #due(): void {
+  #onDue(): void {
     if (this.isEnding) return;
-    this.#draws.select(this.#slot, 1);
-    const chosen = this.#choose(this.#draws.next);
+    this.#random.select(this.#slot, 1);
+    const chosen = this.#choose(this.#random.next);
     if (chosen === "done") {
       this.end();
       return;
@@ -128,18 +131,20 @@ export class RateLimited extends BasePhase {
     this.#isDue = chosen === "later";
     if (chosen === "later") {
       if (this.clients.busy === 0)
-        this.#timer = this.clock.at(this.clock.nowNs() + LATER_MS * NS_PER_MS, () => this.#due());
+        this.#cancelTimer = this.clock.at(this.clock.nowNs() + RETRY_DELAY_MS * NS_PER_MS, () =>
+          this.#onDue(),
+        );
       return;
     }
-    // A timer that came a little late must not slow the run down; a run that could not keep up goes on
-    // from here.
+    // Keep the original schedule after a slightly late timer, but reset it if the run has fallen
+    // far behind.
     if (this.clock.nowNs() - this.#dueNs > this.#meanNs * BEHIND_MAX)
       this.#dueNs = this.clock.nowNs();
-    this.#wait();
+    this.#scheduleNext();
     this.begin(chosen.thread, chosen.ask);
   }
 
-  /** Asks the generator for an operation, for each free thread in turn from a random one on. */
+  /** Requests an operation for each idle thread in turn, starting at a random thread. */
   #choose(random: Random): { thread: number; ask: Invocation } | "later" | "done" {
     const { count } = this.clients;
     const first = randomBelow(random, count);
@@ -155,37 +160,37 @@ export class RateLimited extends BasePhase {
   }
 }
 
-/** Operations behind schedule before the run stops catching up. */
+/** Number of operations the run may fall behind before it stops catching up. */
 const BEHIND_MAX = 10;
 
-/** Each thread performs operations back to back until the generator is `done` with all of them. */
+/** Runs operations back to back until the generator returns `done` for every thread. */
 export class Unthrottled extends BasePhase {
   readonly #done = new Set<number>();
-  readonly #draws: KeyedRandom;
-  readonly #asked: number[];
+  readonly #random: KeyedRandom;
+  readonly #drawCounts: number[];
 
   constructor(options: PhaseOptions & { readonly seed: string }) {
     super(options);
-    this.#draws = new KeyedRandom(`${options.seed}:final`);
-    this.#asked = Array.from({ length: this.clients.count }, () => 0);
-    for (let thread = 0; thread < this.clients.count; thread++) this.#soon(thread, 0);
+    this.#random = new KeyedRandom(`${options.seed}:final`);
+    this.#drawCounts = Array.from({ length: this.clients.count }, () => 0);
+    for (let thread = 0; thread < this.clients.count; thread++) this.#schedule(thread, 0);
   }
 
-  freed(thread: number): void {
-    this.#soon(thread, 0);
+  onIdle(thread: number): void {
+    this.#schedule(thread, 0);
     this.settleIfIdle();
   }
 
-  #soon(thread: number, ms: number): void {
+  #schedule(thread: number, ms: number): void {
     this.clock.at(this.clock.nowNs() + ms * NS_PER_MS, () => this.#next(thread));
   }
 
   #next(thread: number): void {
     if (this.isEnding || !this.clients.isFree(thread)) return;
-    this.#asked[thread]! += 1;
-    this.#draws.select(thread, this.#asked[thread]);
-    const next = this.source.next(this.clients.worker(thread), this.#draws.next);
-    if (next === "later") this.#soon(thread, LATER_MS);
+    this.#drawCounts[thread]! += 1;
+    this.#random.select(thread, this.#drawCounts[thread]);
+    const next = this.source.next(this.clients.worker(thread), this.#random.next);
+    if (next === "later") this.#schedule(thread, RETRY_DELAY_MS);
     else if (next === "done") {
       this.#done.add(thread);
       if (this.#done.size === this.clients.count) this.end();
@@ -193,7 +198,7 @@ export class Unthrottled extends BasePhase {
   }
 }
 
-/** Recorded operations: each on its thread, no earlier than its time. */
+/** Replays recorded operations on their original threads, no earlier than their recorded times. */
 export class Scripted extends BasePhase {
   readonly #waiting: ScriptedInvocation[][];
 
@@ -202,15 +207,15 @@ export class Scripted extends BasePhase {
   ) {
     super({ ...options, source: { next: () => "done" } });
     this.#waiting = Array.from({ length: this.clients.count }, () => []);
-    for (const begun of options.script) {
-      this.clock.at(begun.atNs, () => {
-        this.#waiting[begun.thread]?.push(begun);
-        this.freed(begun.thread);
+    for (const invocation of options.script) {
+      this.clock.at(invocation.atNs, () => {
+        this.#waiting[invocation.thread]?.push(invocation);
+        this.onIdle(invocation.thread);
       });
     }
   }
 
-  freed(thread: number): void {
+  onIdle(thread: number): void {
     if (!this.isEnding && this.clients.isFree(thread)) {
       const next = this.#waiting[thread]?.shift();
       if (next !== undefined) this.begin(thread, next.ask);

@@ -1,53 +1,54 @@
 /**
- * Rings at a time, to a tenth of a millisecond. Timers of Node are whole milliseconds and late by up to
- * two; polling would take a core from the nodes. So a thread sleeps until then and rings.
+ * Timer with a precision of about 0.1 ms. Node timers have millisecond resolution and fire up to 2
+ * ms late, and polling would take a core from the nodes under test, so a worker thread sleeps until
+ * the deadline.
  *
  * @module
  */
 import { Worker } from "node:worker_threads";
 
-/** In the cell: nothing to wait for. */
+/** Sentinel cell value: no deadline is set. */
 export const NEVER_NS = 2n ** 62n;
 
-/** In the cell: the thread is to end. */
-export const OVER_NS = -1n;
+/** Sentinel cell value: the worker must exit. */
+export const STOP_NS = -1n;
 
-/** What the thread gets. */
+/** Data passed to the worker thread. */
 export interface AlarmThread {
-  /** One number: when to ring, in nanoseconds since `startedNs`. */
+  /** Single shared value: the deadline in nanoseconds since `startedNs`. */
   readonly cell: BigInt64Array<SharedArrayBuffer>;
-  /** Of `process.hrtime`, which all threads share. */
+  /** Start time according to `process.hrtime`, which all threads share. */
   readonly startedNs: bigint;
 }
 
 export class Alarm {
   readonly #cell = new BigInt64Array(new SharedArrayBuffer(BigInt64Array.BYTES_PER_ELEMENT));
-  #setNs = Infinity;
+  #deadlineNs = Infinity;
 
-  constructor(startedNs: bigint, ring: () => void) {
+  constructor(startedNs: bigint, onFire: () => void) {
     this.#cell[0] = NEVER_NS;
     const workerData: AlarmThread = { cell: this.#cell, startedNs };
     const thread = new Worker(new URL("./alarm_thread.ts", import.meta.url), { workerData });
     thread.on("message", () => {
-      this.#setNs = Infinity;
-      ring();
+      this.#deadlineNs = Infinity;
+      onFire();
     });
   }
 
-  /** Rings then, at the latest; it may ring before. Only the earliest time that was set counts. */
+  /** Sets the deadline unless an earlier one is pending. The alarm may fire early. */
   set(dueNs: number): void {
-    if (dueNs >= this.#setNs) return;
-    this.#setNs = dueNs;
-    this.#tell(BigInt(Math.floor(dueNs)));
+    if (dueNs >= this.#deadlineNs) return;
+    this.#deadlineNs = dueNs;
+    this.#notifyWorker(BigInt(Math.floor(dueNs)));
   }
 
-  /** It never rings again. */
+  /** Stops the alarm permanently. */
   stop(): void {
-    this.#setNs = -Infinity;
-    this.#tell(OVER_NS);
+    this.#deadlineNs = -Infinity;
+    this.#notifyWorker(STOP_NS);
   }
 
-  #tell(ns: bigint): void {
+  #notifyWorker(ns: bigint): void {
     Atomics.store(this.#cell, 0, ns);
     Atomics.notify(this.#cell, 0);
   }

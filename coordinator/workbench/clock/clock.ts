@@ -1,10 +1,10 @@
 /**
- * The clock of a test, real or virtual. All its timers are set here.
+ * Interface of the real and virtual clocks that schedule all timers in a test.
  *
  * @module
  */
 
-import type { Cancel } from "../../../robots/engine/surroundings.ts";
+import type { Cancel } from "../../../robots/engine/environment.ts";
 
 export type { Cancel };
 
@@ -21,12 +21,12 @@ export interface Clock {
 export const NS_PER_MS = 1_000_000;
 export const NS_PER_S = 1_000_000_000;
 
-/** Resolves after `ns`. */
+/** Resolves after `ns` nanoseconds. */
 export function sleep(clock: Clock, ns: number): Promise<void> {
   return new Promise((resolve) => void clock.at(clock.nowNs() + ns, resolve));
 }
 
-/** Nanoseconds as `3.210 s`. */
+/** Formats nanoseconds as seconds, such as `3.210 s`. */
 export function secondsOf(ns: number): string {
   return `${(ns / NS_PER_S).toFixed(3)} s`;
 }

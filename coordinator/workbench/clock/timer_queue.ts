@@ -1,91 +1,91 @@
 /**
- * Actions by time: a binary heap. Those due at the same time come in the order in which they were added.
+ * Binary min-heap of timers. Timers with equal deadlines fire in insertion order.
  *
  * @module
  */
 import type { Cancel } from "./clock.ts";
 
-interface Due {
+interface Timer {
   readonly dueNs: number;
-  /** Order among those due at the same time. */
+  /** Insertion order, used to break ties. */
   readonly order: number;
-  /** Absent when it was taken back. */
+  /** Undefined once the timer has been canceled or has fired. */
   action: (() => void) | undefined;
 }
 
 export class TimerQueue {
-  readonly #heap: Due[] = [];
+  readonly #heap: Timer[] = [];
   #added = 0;
   #size = 0;
 
-  /** Actions that wait. */
+  /** Number of pending timers. */
   get size(): number {
     return this.#size;
   }
 
-  /** When the first one is due; Infinity when none waits. */
+  /** Earliest deadline, or `Infinity` if the queue is empty. */
   get nextNs(): number {
     while (this.#heap.length > 0 && this.#heap[0]!.action === undefined) pop(this.#heap);
     return this.#heap[0]?.dueNs ?? Infinity;
   }
 
   add(dueNs: number, action: () => void): Cancel {
-    const due: Due = { dueNs, order: this.#added++, action };
-    push(this.#heap, due);
+    const timer: Timer = { dueNs, order: this.#added++, action };
+    push(this.#heap, timer);
     this.#size += 1;
     return () => {
-      if (due.action === undefined) return;
-      due.action = undefined;
+      if (timer.action === undefined) return;
+      timer.action = undefined;
       this.#size -= 1;
     };
   }
 
-  /** Takes out the first action that is due by then. */
+  /** Removes and returns the earliest action that is due at `nowNs`. */
   take(nowNs: number): (() => void) | undefined {
     if (this.nextNs > nowNs || this.#size === 0) return undefined;
-    const due = pop(this.#heap)!;
-    const { action } = due;
-    due.action = undefined;
+    const timer = pop(this.#heap)!;
+    const { action } = timer;
+    timer.action = undefined;
     this.#size -= 1;
     return action;
   }
 
   clear(): void {
-    for (const due of this.#heap) due.action = undefined;
+    for (const timer of this.#heap) timer.action = undefined;
     this.#heap.length = 0;
     this.#size = 0;
   }
 }
 
-function isBefore(a: Due, b: Due): boolean {
+function isBefore(a: Timer, b: Timer): boolean {
   return a.dueNs === b.dueNs ? a.order < b.order : a.dueNs < b.dueNs;
 }
 
-/** Each is before those at twice its place and one, and at twice its place and two. */
-function push(heap: Due[], due: Due): void {
-  let place = heap.push(due) - 1;
-  while (place > 0) {
-    const above = (place - 1) >> 1;
-    if (!isBefore(due, heap[above]!)) break;
-    heap[place] = heap[above]!;
-    place = above;
+/** Sifts up to maintain the heap invariant: entry i precedes entries 2i + 1 and 2i + 2. */
+function push(heap: Timer[], timer: Timer): void {
+  let index = heap.push(timer) - 1;
+  while (index > 0) {
+    const parent = (index - 1) >> 1;
+    if (!isBefore(timer, heap[parent]!)) break;
+    heap[index] = heap[parent]!;
+    index = parent;
   }
-  heap[place] = due;
+  heap[index] = timer;
 }
 
-function pop(heap: Due[]): Due | undefined {
+function pop(heap: Timer[]): Timer | undefined {
   const first = heap[0];
   const last = heap.pop();
   if (first === undefined || last === undefined || heap.length === 0) return first;
-  let place = 0;
+  let index = 0;
   for (;;) {
-    let below = 2 * place + 1;
-    if (below >= heap.length) break;
-    if (below + 1 < heap.length && isBefore(heap[below + 1]!, heap[below]!)) below += 1;
-    if (!isBefore(heap[below]!, last)) break;
-    heap[place] = heap[below]!;
-    place = below;
+    let child = 2 * index + 1;
+    if (child >= heap.length) break;
+    if (child + 1 < heap.length && isBefore(heap[child + 1]!, heap[child]!)) child += 1;
+    if (!isBefore(heap[child]!, last)) break;
+    heap[index] = heap[child]!;
+    index = child;
   }
-  heap[place] = last;
+  heap[index] = last;
   return first;
 }

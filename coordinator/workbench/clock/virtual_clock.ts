@@ -1,6 +1,6 @@
 /**
- * Virtual time: it stands still while code runs, then jumps to the next timer. So a simulated minute takes
- * only as long as its work, and every run is the same.
+ * Virtual clock. Time is frozen while code runs and then jumps to the next timer, so runs are
+ * deterministic and never wait.
  *
  * @module
  */
@@ -8,16 +8,16 @@ import { promiseHooks } from "node:v8";
 import { TimerQueue } from "./timer_queue.ts";
 import type { Cancel, Clock } from "./clock.ts";
 
-/** Steps before the event loop gets a turn, so that Ctrl-C is heard and progress is seen. */
+/** Steps between yields to the event loop, which handles Ctrl-C and progress output. */
 const STEPS_PER_TURN = 10_000;
 
-/** A clock that {@linkcode run} drives. */
+/** Clock that advances only inside {@linkcode run}. */
 export class VirtualClock implements Clock {
-  readonly #agenda = new TimerQueue();
+  readonly #timers = new TimerQueue();
   readonly #onTurn: (nowNs: number) => void;
   #nowNs = 0;
 
-  /** @param onTurn Called every so many steps: some times a second. */
+  /** @param onTurn Called every `STEPS_PER_TURN` steps, typically several times per second. */
   constructor(onTurn: (nowNs: number) => void = () => {}) {
     this.#onTurn = onTurn;
   }
@@ -27,14 +27,15 @@ export class VirtualClock implements Clock {
   }
 
   at(dueNs: number, action: () => void): Cancel {
-    return this.#agenda.add(Math.max(dueNs, this.#nowNs), action);
+    return this.#timers.add(Math.max(dueNs, this.#nowNs), action);
   }
 
   /**
-   * Lets time pass until `work` is done. Promises that became ready are always carried on before the
-   * next step, in the order in which they did: a step that touches none costs no turn.
+   * Advances time until `work` settles. Microtasks are drained before each step. Steps that create
+   * or settle no promises skip the event loop turn.
    *
-   * @throws Error when nothing is left that could happen and `work` still waits; what `work` throws.
+   * @throws Error if `work` is still pending when no timers remain. Errors from `work` are
+   *   rethrown.
    */
   async run<T>(work: () => Promise<T>): Promise<T> {
     let touched = true;
@@ -43,20 +44,21 @@ export class VirtualClock implements Clock {
     };
     const unhook = promiseHooks.createHook({ init: touch, settled: touch }) as () => void;
     try {
-      const progress = { isOver: false };
-      const over = (): void => {
-        progress.isOver = true;
+      const progress = { isDone: false };
+      const markDone = (): void => {
+        progress.isDone = true;
       };
       const result = work();
-      result.then(over, over);
-      for (let step = 1; !progress.isOver; step++) {
+      result.then(markDone, markDone);
+      for (let step = 1; !progress.isDone; step++) {
         if (touched || step % STEPS_PER_TURN === 0) {
-          await turn();
+          await drainMicrotasks();
           touched = false;
-          if (progress.isOver) break;
+          if (progress.isDone) break;
         }
         if (step % STEPS_PER_TURN === 0) this.#onTurn(this.#nowNs);
-        if (!this.#step()) throw new Error("nothing is left that could happen, but the run waits");
+        if (!this.#step())
+          throw new Error("deadlock: the run is still waiting but no timers are pending");
       }
       return await result;
     } finally {
@@ -64,10 +66,10 @@ export class VirtualClock implements Clock {
     }
   }
 
-  /** Does what is due next; false when nothing is. */
+  /** Fires the next timer. Returns false if there is none. */
   #step(): boolean {
-    const dueNs = this.#agenda.nextNs;
-    const action = this.#agenda.take(dueNs);
+    const dueNs = this.#timers.nextNs;
+    const action = this.#timers.take(dueNs);
     if (action === undefined) return false;
     this.#nowNs = dueNs;
     action();
@@ -75,10 +77,10 @@ export class VirtualClock implements Clock {
   }
 }
 
-/** Saved before a module can replace it. */
-const { setImmediate: afterPromises } = globalThis;
+/** Captured before a module under test can replace the global. */
+const { setImmediate: realSetImmediate } = globalThis;
 
-/** Carries on every promise that is ready, and those that become ready by that. */
-function turn(): Promise<void> {
-  return new Promise((resolve) => void afterPromises(resolve));
+/** Yields to the event loop, which drains the microtask queue. */
+function drainMicrotasks(): Promise<void> {
+  return new Promise((resolve) => void realSetImmediate(resolve));
 }

@@ -1,6 +1,6 @@
 /**
- * Real time: timers fire within about a tenth of a millisecond unless the machine is busy, without busy
- * waiting.
+ * Real-time clock. On an idle machine, timers fire within about 0.1 ms of their deadline without
+ * busy waiting.
  *
  * @module
  */
@@ -9,29 +9,31 @@ import { Alarm } from "./alarm.ts";
 import type { Cancel, Clock } from "./clock.ts";
 
 /**
- * Actions in one turn of the event loop, so that those that are due together do not keep nodes from
- * being heard: some milliseconds' worth.
+ * Maximum timers fired per event loop turn (a few milliseconds of work), so that bursts do not
+ * starve node I/O.
  */
 const ACTIONS_PER_TURN = 1024;
 
-/** How long the alarm takes from its thread to this one. It rings so much earlier. */
-const RING_NS = 80_000;
+/** Wake-up latency from the alarm thread to the main thread. The alarm is set this much earlier. */
+const WAKEUP_LATENCY_NS = 80_000;
 
-/** What is due as soon as this is waited for turn by turn: an alarm would be late. */
-const NEAR_NS = 2 * RING_NS;
+/** Deadlines closer than this are polled with `setImmediate`, because the alarm would fire late. */
+const POLL_THRESHOLD_NS = 2 * WAKEUP_LATENCY_NS;
 
-/** A clock from its construction until {@linkcode stop}; so long it keeps the process alive. */
+/**
+ * Clock that starts on construction and keeps the process alive until {@linkcode stop} is called.
+ */
 export class WallClock implements Clock {
   readonly #startedNs = process.hrtime.bigint();
-  readonly #agenda = new TimerQueue();
-  readonly #alarm = new Alarm(this.#startedNs, () => this.#expect(this.#agenda.nextNs));
-  readonly #turn = (): void => this.#perform();
-  #comesTurn = false;
-  #isOver = false;
+  readonly #timers = new TimerQueue();
+  readonly #alarm = new Alarm(this.#startedNs, () => this.#scheduleWakeup(this.#timers.nextNs));
+  readonly #turn = (): void => this.#fireDueTimers();
+  #isTurnScheduled = false;
+  #isStopped = false;
 
-  /** Actions that wait. */
+  /** Number of pending timers. */
   get waiting(): number {
-    return this.#agenda.size;
+    return this.#timers.size;
   }
 
   nowNs(): number {
@@ -39,41 +41,44 @@ export class WallClock implements Clock {
   }
 
   at(dueNs: number, action: () => void): Cancel {
-    if (this.#isOver) return () => {};
-    const cancel = this.#agenda.add(dueNs, action);
-    this.#expect(dueNs);
+    if (this.#isStopped) return () => {};
+    const cancel = this.#timers.add(dueNs, action);
+    this.#scheduleWakeup(dueNs);
     return cancel;
   }
 
-  /** Forgets everything that waits, and takes nothing more. */
+  /** Cancels all pending timers and ignores new ones. */
   stop(): void {
-    this.#isOver = true;
-    this.#agenda.clear();
+    this.#isStopped = true;
+    this.#timers.clear();
     this.#alarm.stop();
   }
 
-  #expect(dueNs: number): void {
-    if (this.#comesTurn || dueNs === Infinity) return;
-    if (dueNs - this.nowNs() > NEAR_NS) {
-      this.#alarm.set(dueNs - RING_NS);
+  #scheduleWakeup(dueNs: number): void {
+    if (this.#isTurnScheduled || dueNs === Infinity) return;
+    if (dueNs - this.nowNs() > POLL_THRESHOLD_NS) {
+      this.#alarm.set(dueNs - WAKEUP_LATENCY_NS);
       return;
     }
-    this.#comesTurn = true;
+    this.#isTurnScheduled = true;
     setImmediate(this.#turn);
   }
 
-  /** What becomes due meanwhile has to wait for the next turn: nodes are heard in between. */
-  #perform(): void {
-    this.#comesTurn = false;
+  /**
+   * Fires due timers. Timers that expire during the batch wait for the next turn so that node I/O
+   * can run.
+   */
+  #fireDueTimers(): void {
+    this.#isTurnScheduled = false;
     const nowNs = this.nowNs();
     try {
       for (let done = 0; done < ACTIONS_PER_TURN; done++) {
-        const action = this.#agenda.take(nowNs);
+        const action = this.#timers.take(nowNs);
         if (action === undefined) break;
         action();
       }
     } finally {
-      this.#expect(this.#agenda.nextNs);
+      this.#scheduleWakeup(this.#timers.nextNs);
     }
   }
 }

@@ -1,10 +1,10 @@
 /**
- * When messages that are under way arrive: each when it is due, or as in Maelstrom, one after the other.
+ * Schedules message delivery, either exactly on time or serially per receiver as in Maelstrom.
  *
- * Maelstrom has a thread for each receiver, which takes the message that is due first and sleeps until
- * then (`recv!` in its net.clj). Whatever comes meanwhile waits, even from a client next door:
- * head-of-line blocking. So with latency its operations take longer, and because a read waits for the news
- * that are under way, these seem to arrive up to a latency earlier than they do.
+ * Maelstrom runs one thread per receiver, which takes the earliest message and sleeps until it is
+ * due (`recv!` in net.clj). Messages sent in the meantime wait behind it, even zero-latency client
+ * requests. This head-of-line blocking slows operations down. Because reads queue behind in-flight
+ * updates, those updates also appear to arrive up to one hop early.
  *
  * @module
  */
@@ -12,34 +12,37 @@ import { TimerQueue } from "../clock/timer_queue.ts";
 import type { Clock } from "../clock/clock.ts";
 import type { Delivery } from "../plan.ts";
 
-export class Arrivals {
+export class DeliveryScheduler {
   readonly #clock: Clock;
   readonly #delivery: Delivery;
-  /** By receiver: who waits for the one that its thread has taken. Absent while it has taken none. */
-  readonly #held = new Map<string, TimerQueue>();
+  /** Messages queued behind the head-of-line message, by receiver. Idle receivers have no entry. */
+  readonly #queues = new Map<string, TimerQueue>();
 
   constructor(clock: Clock, delivery: Delivery) {
     this.#clock = clock;
     this.#delivery = delivery;
   }
 
-  /** Calls `arrive` when the message reaches its receiver, never at once. */
-  expect(receiver: string, dueNs: number, arrive: () => void): void {
-    const held = this.#held.get(receiver);
+  /** Calls `arrive` asynchronously when the message reaches its receiver. */
+  schedule(receiver: string, dueNs: number, arrive: () => void): void {
+    const queue = this.#queues.get(receiver);
     if (this.#delivery === "exact") this.#clock.at(dueNs, arrive);
-    else if (held === undefined) this.#take(receiver, new TimerQueue(), dueNs, arrive);
-    else held.add(dueNs, arrive);
+    else if (queue === undefined) this.#take(receiver, new TimerQueue(), dueNs, arrive);
+    else queue.add(dueNs, arrive);
   }
 
-  /** The receiver hears nothing else until this one has arrived; what was due meanwhile comes right after. */
-  #take(receiver: string, held: TimerQueue, dueNs: number, arrive: () => void): void {
-    this.#held.set(receiver, held);
+  /**
+   * Blocks the receiver until this message arrives. Messages that became due in the meantime follow
+   * immediately.
+   */
+  #take(receiver: string, queue: TimerQueue, dueNs: number, arrive: () => void): void {
+    this.#queues.set(receiver, queue);
     this.#clock.at(dueNs, () => {
       arrive();
-      const nextNs = held.nextNs;
-      const next = held.take(Infinity);
-      if (next === undefined) this.#held.delete(receiver);
-      else this.#take(receiver, held, nextNs, next);
+      const nextNs = queue.nextNs;
+      const next = queue.take(Infinity);
+      if (next === undefined) this.#queues.delete(receiver);
+      else this.#take(receiver, queue, nextNs, next);
     });
   }
 }

@@ -1,20 +1,23 @@
 /**
- * Messages as the network carries them, and who takes part.
+ * Message and endpoint types of the test network.
  *
  * @module
  */
 import type { Message } from "../../../robots/node/message.ts";
 
-/** A message with the number that the network gave it. Copies of it have the same. */
+/** A message with its network-assigned ID. Duplicates share the ID. */
 export interface Envelope extends Message {
   readonly id: number;
-  /** As its sender wrote it, when it came as a line: it can be handed on without writing it anew. */
+  /**
+   * The sender's original line, if any, which can be forwarded without serializing the message
+   * again.
+   */
   readonly line?: string;
-  /** The node that wrote it, when that is not `src`: latency, faults and counts are this one's. */
+  /** The actual sender, if different from `src`. Determines latency, faults and message counts. */
   readonly writer?: string;
 }
 
-/** Nodes under test, clients of the workbench, and its services. */
+/** Endpoint type: a node under test, a workbench client or a built-in service. */
 export type EnvelopeKind = "node" | "client" | "service";
 
 /** A receiver of messages. */
@@ -23,14 +26,17 @@ export interface Endpoint {
   deliver(envelope: Envelope): void;
 }
 
-/** Why a message did not arrive: chance, a cut, a receiver that is not running, or an unknown one. */
+/**
+ * Reason a message was dropped: random loss, a partition, a stopped receiver or an unknown
+ * receiver.
+ */
 export type EnvelopeLossReason = "loss" | "cut" | "down" | "gone";
 
-/** Hears of everything that the network does. Times are nanoseconds since the run began. */
+/** Observer of network events. Times are in nanoseconds since the start of the run. */
 export interface NetworkJournal {
   sent(envelope: Envelope, atNs: number): void;
   received(envelope: Envelope, atNs: number): void;
   lost(envelope: Envelope, atNs: number, reason: EnvelopeLossReason): void;
-  /** A second copy is on its way. */
+  /** Called when the network duplicates a message. */
   duplicated(envelope: Envelope, atNs: number): void;
 }

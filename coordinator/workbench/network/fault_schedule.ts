@@ -1,34 +1,34 @@
 /**
- * What strikes nodes at certain moments, and when the nemesis does: drawn from the seed before the run
- * begins, so that it is the same whatever the nodes do.
+ * Fault events and the nemesis schedule. The schedule is derived from the seed before the run, so
+ * node behavior cannot affect it.
  *
  * @module
  */
 import { type Random, randomBelow, seededRandom, shuffle } from "../../../robots/engine/random.ts";
 import { NS_PER_MS } from "../clock/clock.ts";
-import { type Cut, drawCuts } from "./cuts.ts";
+import { type BlockedLink, randomPartition } from "./partitions.ts";
 import type { NemesisKind, TestPlan } from "../plan.ts";
 
-/** A fault strikes now, or ends now. */
+/** The start or end of a fault. */
 export interface FaultEvent {
   readonly atNs: number;
   readonly f: "cut" | "heal" | "kill" | "restart" | "pause" | "resume";
-  /** In words, for people. */
+  /** Human-readable description. */
   readonly what: string;
-  /** For `cut`: who no longer hears whom, as [sender, receiver]. It replaces the cuts before. */
-  readonly cuts?: readonly Cut[];
-  /** For kill, restart, pause and resume. */
+  /** For `cut`: the blocked links as [sender, receiver] pairs. Replaces the previous partition. */
+  readonly cuts?: readonly BlockedLink[];
+  /** Target nodes of `kill`, `restart`, `pause` and `resume`. */
   readonly nodes?: readonly string[];
-  /** For `kill`: their disks are gone, too. */
+  /** For `kill`: also wipe the nodes' disks. */
   readonly forgets?: true;
-  /** The rule that it comes of, as an index into the plan of faults; absent: the nemesis. */
+  /** Index of the fault plan rule that caused the event. Absent for nemesis events. */
   readonly rule?: number;
 }
 
-/** What ends every cut. */
-export const HEALED = { f: "heal", what: "all hear each other again" } as const;
+/** Event that heals the current partition. */
+export const HEALED = { f: "heal", what: "network healed" } as const;
 
-/** What happens to nodes, without its time. */
+/** Creates a node fault event without a timestamp. */
 export function nodeStep(
   f: "kill" | "restart" | "pause" | "resume",
   nodes: readonly string[],
@@ -38,32 +38,32 @@ export function nodeStep(
 
 type Step = Omit<FaultEvent, "atNs">;
 
-type Scheduled = Pick<TestPlan, "nodes" | "nemesis" | "seed" | "timeLimitMs">;
+type ScheduleOptions = Pick<TestPlan, "nodes" | "nemesis" | "seed" | "timeLimitMs">;
 
 /**
- * The nemesis' events of a plan, in order. Each kind of fault comes and goes on its own, with a pause of 0 to
- * twice the interval before each step, as Jepsen staggers them. Cuts begin at once, as in Maelstrom; who is
- * killed or paused has had time to learn something. Partitions and one-way cuts take turns by chance, as
- * there is one network.
+ * Returns the nemesis events for a plan in time order. Each fault type starts and stops
+ * independently, with a delay of 0 to twice the interval between steps, as in Jepsen. Partitions
+ * start immediately, as in Maelstrom. Kills and pauses start after a delay so that nodes have some
+ * state. Two-way and one-way partitions share one schedule because only one can be active.
  */
-export function nemesisSchedule(plan: Scheduled): FaultEvent[] {
+export function nemesisSchedule(plan: ScheduleOptions): FaultEvent[] {
   const { faults } = plan.nemesis;
-  const cutting = faults.filter((fault) => fault === "partition" || fault === "one-way");
+  const partitionKinds = faults.filter((fault) => fault === "partition" || fault === "one-way");
   const events: FaultEvent[] = [];
-  if (cutting.length > 0)
-    events.push(...alternating(plan, "cut", cuttingPairs(plan.nodes, cutting)));
+  if (partitionKinds.length > 0)
+    events.push(...alternateFaults(plan, "cut", partitionPairs(plan.nodes, partitionKinds)));
   if (faults.includes("kill"))
-    events.push(...alternating(plan, "kill", nodePairs(plan.nodes, "kill", "restart")));
+    events.push(...alternateFaults(plan, "kill", nodePairs(plan.nodes, "kill", "restart")));
   if (faults.includes("pause"))
-    events.push(...alternating(plan, "pause", nodePairs(plan.nodes, "pause", "resume")));
+    events.push(...alternateFaults(plan, "pause", nodePairs(plan.nodes, "pause", "resume")));
   return events.sort((a, b) => a.atNs - b.atNs);
 }
 
-/** A fault and how it ends. */
+/** Generates a fault and its recovery step. */
 type Pair = (random: Random) => readonly [Step, Step];
 
-function alternating(
-  { seed, nemesis, timeLimitMs }: Scheduled,
+function alternateFaults(
+  { seed, nemesis, timeLimitMs }: ScheduleOptions,
   stream: "cut" | "kill" | "pause",
   pair: Pair,
 ): FaultEvent[] {
@@ -80,26 +80,26 @@ function alternating(
   return faultEvents;
 }
 
-function cuttingPairs(nodes: readonly string[], kinds: readonly NemesisKind[]): Pair {
+function partitionPairs(nodes: readonly string[], kinds: readonly NemesisKind[]): Pair {
   return (random) => {
     const kind = kinds[randomBelow(random, kinds.length)]!;
-    const { cuts, what } = drawCuts(nodes, kind === "one-way", random);
+    const { cuts, what } = randomPartition(nodes, kind === "one-way", random);
     return [{ f: "cut", what, cuts }, HEALED];
   };
 }
 
-/** One node, or up to half of them. */
+/** Targets either one node or up to half of the nodes. */
 function nodePairs(
   nodes: readonly string[],
   fault: "kill" | "pause",
   end: "restart" | "resume",
 ): Pair {
   return (random) => {
-    const most = Math.max(1, Math.floor(nodes.length / 2));
-    const count = random() < 0.5 ? 1 : 1 + randomBelow(random, most);
+    const countMax = Math.max(1, Math.floor(nodes.length / 2));
+    const count = random() < 0.5 ? 1 : 1 + randomBelow(random, countMax);
     const chosen = new Set(shuffle([...nodes], random).slice(0, count));
-    // In the order of their names, for people.
-    const struck = nodes.filter((node) => chosen.has(node));
-    return [nodeStep(fault, struck), nodeStep(end, struck)];
+    // Keep the original node order for readable output.
+    const targets = nodes.filter((node) => chosen.has(node));
+    return [nodeStep(fault, targets), nodeStep(end, targets)];
   };
 }

@@ -1,18 +1,20 @@
 /**
- * The network between nodes, clients and services: seeded latency, the fault plan, and the nemesis' cuts.
- * As in Maelstrom, clients have no latency and no faults, services have latency and are never cut off,
- * and a cut drops a message when it would arrive. Rules of the plan meet a message when it is sent, as
- * they do between robots.
+ * Simulated network between nodes, clients and services, with seeded latency, fault plan rules and
+ * nemesis partitions.
+ *
+ * As in Maelstrom, client links have no latency or faults, service links have latency but are never
+ * partitioned, and a partition drops a message at delivery time. Fault plan rules apply at send
+ * time, as they do for robots.
  *
  * @module
  */
 import { stringifyJson } from "../../../robots/engine/json.ts";
 import { hash32, KeyedRandom } from "../../../robots/engine/random.ts";
-import { PASS } from "../../../robots/faults/fate.ts";
+import { PASS } from "../../../robots/faults/outcome.ts";
 import { isPartitionRule } from "../../../robots/faults/plan.ts";
 import type { Message } from "../../../robots/node/message.ts";
 import type { WorldFaults } from "../../simulator/world/world_faults.ts";
-import { Arrivals } from "./delivery_order.ts";
+import { DeliveryScheduler } from "./delivery_order.ts";
 import { type Clock, NS_PER_MS } from "../clock/clock.ts";
 import type { Endpoint, Envelope, NetworkJournal, EnvelopeKind } from "./envelope.ts";
 import { faultsOf } from "./node_rules.ts";
@@ -27,18 +29,18 @@ export interface NetworkOptions {
   readonly journal: NetworkJournal;
 }
 
-/** Hands messages on. What becomes of the n-th message of a link depends on the seed alone. */
+/** Routes messages. The outcome of the n-th message on a link depends only on the seed. */
 export class Network {
   readonly faults: WorldFaults;
   readonly #clock: Clock;
   readonly #plan: NetworkOptions["plan"];
   readonly #journal: NetworkJournal;
-  readonly #arrivals: Arrivals;
-  readonly #draws: KeyedRandom;
+  readonly #scheduler: DeliveryScheduler;
+  readonly #random: KeyedRandom;
   readonly #endpoints = new Map<string, Endpoint>();
   readonly #links = new Map<string, Link>();
-  /** By receiver: senders that it does not hear. */
-  #deaf = new Map<string, Set<string>>();
+  /** Blocked senders, by receiver. */
+  #blocked = new Map<string, Set<string>>();
   readonly #down = new Set<string>();
   #nextId = 0;
   #faultsFromNs = Infinity;
@@ -48,12 +50,15 @@ export class Network {
     this.#clock = clock;
     this.#plan = plan;
     this.#journal = journal;
-    // Without latency nothing is under way that could hold up others.
-    this.#arrivals = new Arrivals(clock, plan.latency.meanMs === 0 ? "exact" : plan.delivery);
-    this.#draws = new KeyedRandom(`${plan.seed}:network`);
+    // Without latency there is no head-of-line blocking.
+    this.#scheduler = new DeliveryScheduler(
+      clock,
+      plan.latency.meanMs === 0 ? "exact" : plan.delivery,
+    );
+    this.#random = new KeyedRandom(`${plan.seed}:network`);
   }
 
-  /** Times of the fault plan count from now on. Until then it is as it will be at its beginning. */
+  /** Starts the fault plan's clock, which reads zero until this call. */
   beginFaults(): void {
     this.#faultsFromNs = this.#clock.nowNs();
   }
@@ -71,32 +76,32 @@ export class Network {
     this.#endpoints.delete(name);
   }
 
-  /** Whether this name is attached. */
+  /** Returns whether an endpoint with this name is attached. */
   has(name: string): boolean {
     return this.#endpoints.has(name);
   }
 
-  /** While it is down, a receiver loses what it is sent. */
+  /** Marks an endpoint as down or up. Messages to an endpoint that is down are dropped. */
   setDown(name: string, isDown: boolean): void {
     if (isDown) this.#down.add(name);
     else this.#down.delete(name);
   }
 
-  /** Replaces all cuts. */
-  cut(cuts: readonly (readonly [from: string, to: string])[]): void {
-    this.#deaf = new Map();
+  /** Replaces the set of blocked links. */
+  partition(cuts: readonly (readonly [from: string, to: string])[]): void {
+    this.#blocked = new Map();
     for (const [from, to] of cuts) {
-      const senders = this.#deaf.get(to);
-      if (senders === undefined) this.#deaf.set(to, new Set([from]));
+      const senders = this.#blocked.get(to);
+      if (senders === undefined) this.#blocked.set(to, new Set([from]));
       else senders.add(from);
     }
   }
 
   /**
-   * Sends a message. Returns false if the receiver is unknown; the message is recorded as lost.
+   * Sends a message. If the receiver is unknown, records the message as lost and returns false.
    *
-   * @param writer Who wrote it, when it is not `src`. Unlike in Maelstrom a message gets no way without
-   *   latency and faults by giving the name of a client.
+   * @param writer The actual sender, if different from `src`. Unlike in Maelstrom, a node cannot
+   *   bypass latency and faults by using a client's name as `src`.
    */
   send(message: Message, line?: string, writer: string = message.src): boolean {
     const { src, dest, body } = message;
@@ -118,39 +123,40 @@ export class Network {
     }
     const from = this.#endpoints.get(writer)?.kind ?? "client";
     if (from === "client" || to.kind === "client") this.#arriveAt(envelope, nowNs);
-    else this.#travel(envelope, from, to.kind, nowNs);
+    else this.#transmit(envelope, from, to.kind, nowNs);
     return true;
   }
 
-  #travel(envelope: Envelope, from: EnvelopeKind, to: EnvelopeKind, nowNs: number): void {
+  #transmit(envelope: Envelope, from: EnvelopeKind, to: EnvelopeKind, nowNs: number): void {
     const writer = writerOf(envelope);
     const link = this.#link(writer, envelope.dest);
     link.sent += 1;
-    this.#draws.select(link.key, link.sent);
+    this.#random.select(link.key, link.sent);
     const dueNs = nowNs + this.#latencyNs();
-    const fate =
+    const outcome =
       from === "node" && to === "node"
-        ? this.faults.injector.fate(writer, envelope.dest, this.faultsUs / 1000, () =>
+        ? this.faults.injector.decide(writer, envelope.dest, this.faultsUs / 1000, () =>
             bytesOf(envelope),
           )
         : PASS;
-    if (fate.kind === "pass") {
+    if (outcome.kind === "pass") {
       this.#arriveAt(envelope, dueNs);
       return;
     }
-    if (fate.kind !== "deliver") {
-      const isCut = isPartitionRule(this.#plan.faults.rules[fate.rule]!);
-      this.#journal.lost(envelope, nowNs, isCut ? "cut" : "loss");
+    if (outcome.kind !== "deliver") {
+      const isPartitioned = isPartitionRule(this.#plan.faults.rules[outcome.rule]!);
+      this.#journal.lost(envelope, nowNs, isPartitioned ? "cut" : "loss");
       return;
     }
-    for (const [copy, { bytes, delayMs }] of fate.copies.entries()) {
+    for (const [copy, { bytes, delayMs }] of outcome.copies.entries()) {
       if (copy > 0) this.#journal.duplicated(envelope, nowNs);
-      // Links have checksums, and lines of nodes have none: what is damaged on its way is lost.
+      // Drop corrupted messages, as a link-level checksum would. The line protocol has no checksum
+      // of its own.
       if (bytes !== undefined) this.#journal.lost(envelope, nowNs, "loss");
       else if (copy === 0) this.#arriveAt(envelope, dueNs + delayMs * NS_PER_MS);
       else {
-        // Late enough to come after others, and nobody waits for a copy.
-        const lateMs = this.#draws.next() * (DUPLICATE_LATE_MS + 2 * this.#plan.latency.meanMs);
+        // Delay the duplicate enough to reorder it. Duplicates cause no head-of-line blocking.
+        const lateMs = this.#random.next() * (DUPLICATE_DELAY_MS + 2 * this.#plan.latency.meanMs);
         const copyNs = nowNs + this.#latencyNs() + (delayMs + lateMs) * NS_PER_MS;
         this.#clock.at(copyNs, () => this.#arrive(envelope));
       }
@@ -158,7 +164,7 @@ export class Network {
   }
 
   #arriveAt(envelope: Envelope, dueNs: number): void {
-    this.#arrivals.expect(envelope.dest, dueNs, () => this.#arrive(envelope));
+    this.#scheduler.schedule(envelope.dest, dueNs, () => this.#arrive(envelope));
   }
 
   #arrive(envelope: Envelope): void {
@@ -169,7 +175,7 @@ export class Network {
       this.#journal.lost(envelope, nowNs, "gone");
       return;
     }
-    if (this.#deaf.get(dest)?.has(writerOf(envelope)) === true) {
+    if (this.#blocked.get(dest)?.has(writerOf(envelope)) === true) {
       this.#journal.lost(envelope, nowNs, "cut");
       return;
     }
@@ -181,14 +187,14 @@ export class Network {
     to.deliver(envelope);
   }
 
-  /** Uniform runs from 0 to twice the mean. */
+  /** Samples a latency. The uniform distribution ranges from 0 to twice the mean. */
   #latencyNs(): number {
     const { meanMs, distribution } = this.#plan.latency;
     if (meanMs === 0) return 0;
-    const drawn = this.#draws.next();
-    if (distribution === "uniform") return Math.round(2 * meanMs * drawn * NS_PER_MS);
+    const sample = this.#random.next();
+    if (distribution === "uniform") return Math.round(2 * meanMs * sample * NS_PER_MS);
     if (distribution === "exponential")
-      return Math.round(-meanMs * Math.log(1 - drawn) * NS_PER_MS);
+      return Math.round(-meanMs * Math.log(1 - sample) * NS_PER_MS);
     return meanMs * NS_PER_MS;
   }
 
@@ -213,9 +219,9 @@ function bytesOf({ src, dest, body, line }: Envelope): Uint8Array {
 
 interface Link {
   readonly key: number;
-  /** Messages so far: those to come have the next numbers. */
+  /** Number of messages sent on this link. */
   sent: number;
 }
 
-/** A copy comes up to this much later, and twice the mean latency. */
-const DUPLICATE_LATE_MS = 10;
+/** A duplicate is delayed by up to this value plus twice the mean latency. */
+const DUPLICATE_DELAY_MS = 10;

@@ -1,5 +1,5 @@
 /**
- * Which rules of fault plans nodes can meet, and how long.
+ * Determines which fault plan rules apply to workbench nodes, and for how long.
  *
  * @module
  */
@@ -13,8 +13,8 @@ import { WorldFaults } from "../../simulator/world/world_faults.ts";
 import type { TestPlan } from "../plan.ts";
 
 /**
- * Applies the fault plan of a test to its nodes. A network that loses messages goes on with that; everything
- * else ends with the time limit, before the final reads.
+ * Builds the faults for a test. Message rules such as loss stay active for the whole run. All other
+ * rules end at the time limit, before the final reads.
  */
 export function faultsOf({
   faults,
@@ -29,25 +29,27 @@ export function faultsOf({
 }
 
 /**
- * Why nodes cannot meet a plan, in words; `undefined` when they can.
+ * Returns an error message for the first rule that nodes do not support, or `undefined`.
  *
- * @param isVirtual Whether they live in virtual time.
+ * @param isVirtual Whether the nodes run in virtual time.
  */
-export function flawForNodes({ rules }: FaultPlan, isVirtual: boolean): string | undefined {
+export function findUnsupportedRule({ rules }: FaultPlan, isVirtual: boolean): string | undefined {
   for (const [index, rule] of rules.entries()) {
-    const reason = reasonAgainst(rule, isVirtual);
-    if (reason !== undefined) return `rules[${index}] (${rule.kind}) is not for nodes: ${reason}`;
+    const reason = unsupportedReason(rule, isVirtual);
+    if (reason !== undefined)
+      return `rules[${index}] (${rule.kind}) is not supported for nodes: ${reason}`;
   }
   return undefined;
 }
 
-function reasonAgainst(rule: Rule, isVirtual: boolean): string | undefined {
-  if (isStoreRule(rule) || rule.kind.startsWith("crash-at-")) return "they claim no victory";
-  if (rule.kind.startsWith("tick-")) return "they have no ticks";
+function unsupportedReason(rule: Rule, isVirtual: boolean): string | undefined {
+  if (isStoreRule(rule) || rule.kind.startsWith("crash-at-"))
+    return "nodes do not claim the winner key";
+  if (rule.kind.startsWith("tick-")) return "nodes have no ticks";
   if (rule.kind.startsWith("clock-") && !isVirtual)
-    return "a process reads the clock of this machine; use --module";
-  if (rule.kind === "late-start") return "a test begins when all of them have started";
-  if (rule.kind === "echo") return "they hear only what is addressed to them";
-  if ("carrying" in rule) return "their messages are not told apart by what they carry";
+    return "processes use the system clock; use --module";
+  if (rule.kind === "late-start") return "the test starts only after all nodes have started";
+  if (rule.kind === "echo") return "nodes receive only messages addressed to them";
+  if ("carrying" in rule) return "node messages cannot be filtered by payload type";
   return undefined;
 }

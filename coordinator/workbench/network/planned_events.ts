@@ -1,11 +1,10 @@
 /**
- * The rules of a fault plan that strike nodes at certain moments, as events of a test. They strike when
- * they would strike robots.
+ * Converts the timed rules of a fault plan into fault events, with the same timing as for robots.
  *
  * @module
  */
 import { describeRule } from "../../../robots/faults/describe.ts";
-import type { LifecycleFaults } from "../../../robots/faults/life_faults.ts";
+import type { LifecycleFaults } from "../../../robots/faults/lifecycle_faults.ts";
 import { isPartitionRule } from "../../../robots/faults/plan.ts";
 import type { RuleFault, WorldFaults } from "../../simulator/world/world_faults.ts";
 import { NS_PER_MS } from "../clock/clock.ts";
@@ -14,9 +13,12 @@ import { type FaultEvent, nodeStep } from "./fault_schedule.ts";
 
 type Planned = Pick<TestPlan, "nodes" | "faults" | "timeLimitMs">;
 
-/** In no order. Partitions begin and end by themselves: their events are for people. */
+/**
+ * Returns the plan's events, unsorted. Partition events are informational, since the injector
+ * enforces those rules.
+ */
 export function plannedEvents(plan: Planned, faults: WorldFaults): FaultEvent[] {
-  const events = [...partitions(plan), ...strikes(plan, faults)];
+  const events = [...partitions(plan), ...processFaults(plan, faults)];
   return events.filter(({ atNs }) => atNs <= ns(plan.timeLimitMs));
 }
 
@@ -33,27 +35,30 @@ function partitions({ faults: { rules }, timeLimitMs }: Planned): FaultEvent[] {
   });
 }
 
-function strikes({ nodes }: Planned, { strikes: planned, generations }: WorldFaults): FaultEvent[] {
-  const all = planned.flatMap((strike) => deathsFrom(strike, generations));
-  // Who is down or stands still is not struck again.
-  const backMs = nodes.map(() => 0);
+function processFaults(
+  { nodes }: Planned,
+  { scheduled: planned, lifecycle }: WorldFaults,
+): FaultEvent[] {
+  const all = planned.flatMap((fault) => expandCrashLoop(fault, lifecycle));
+  // Skip faults that target a node that is already down or paused.
+  const recoveredAtMs = nodes.map(() => 0);
   const effective = all
     .sort((a, b) => a.atMs - b.atMs)
     .filter(({ robot, atMs, forMs }) => {
-      const isHit = atMs >= backMs[robot]!;
-      if (isHit) backMs[robot] = atMs + forMs;
+      const isHit = atMs >= recoveredAtMs[robot]!;
+      if (isHit) recoveredAtMs[robot] = atMs + forMs;
       return isHit;
     });
-  // A power cut is one event, not one for each node.
+  // Group simultaneous faults from one rule, such as a power outage, into a single event.
   const events = Map.groupBy(effective, ({ rule, atMs }) => `${rule} ${atMs}`);
-  return [...events.values()].flatMap((together) => {
-    const { rule, kind, atMs, forMs } = together[0]!;
-    const struck = together.map(({ robot }) => nodes[robot]!);
+  return [...events.values()].flatMap((group) => {
+    const { rule, kind, atMs, forMs } = group[0]!;
+    const targets = group.map(({ robot }) => nodes[robot]!);
     const [fault, end] = kind === "pause" ? PAUSE : KILL;
     const forgets = kind === "crash-amnesia" ? ({ forgets: true } as const) : {};
     return [
-      { ...nodeStep(fault, struck), ...forgets, atNs: ns(atMs), rule },
-      { ...nodeStep(end, struck), atNs: ns(atMs + forMs), rule },
+      { ...nodeStep(fault, targets), ...forgets, atNs: ns(atMs), rule },
+      { ...nodeStep(end, targets), atNs: ns(atMs + forMs), rule },
     ];
   });
 }
@@ -61,15 +66,15 @@ function strikes({ nodes }: Planned, { strikes: planned, generations }: WorldFau
 const KILL = ["kill", "restart"] as const;
 const PAUSE = ["pause", "resume"] as const;
 
-/** A strike, and if it begins a crash loop the deaths that follow. */
-function deathsFrom(first: RuleFault, generations: LifecycleFaults): RuleFault[] {
-  const deaths = [first];
-  if (first.kind !== "crash-loop") return deaths;
+/** Expands a crash loop into its individual crashes. Other faults are returned unchanged. */
+function expandCrashLoop(first: RuleFault, generations: LifecycleFaults): RuleFault[] {
+  const crashes = [first];
+  if (first.kind !== "crash-loop") return crashes;
   for (;;) {
-    const { robot, atMs, forMs } = deaths.at(-1)!;
-    const next = generations.deathAfterStart(robot, atMs + forMs);
-    if (next === undefined) return deaths;
-    deaths.push({ ...first, atMs: atMs + forMs + next.afterMs, forMs: next.downMs });
+    const { robot, atMs, forMs } = crashes.at(-1)!;
+    const next = generations.crashAfterStart(robot, atMs + forMs);
+    if (next === undefined) return crashes;
+    crashes.push({ ...first, atMs: atMs + forMs + next.afterMs, forMs: next.downMs });
   }
 }
 

@@ -1,16 +1,17 @@
 /**
- * Which nodes are neighbours, as the broadcast workload tells them: the same graphs as Maelstrom's
- * (src/maelstrom/workload/broadcast.clj of jepsen-io/maelstrom).
+ * Topologies that the broadcast workload suggests to nodes. The graphs match Maelstrom's
+ * (src/maelstrom/workload/broadcast.clj in jepsen-io/maelstrom).
  *
  * @module
  */
 import type { TopologyName } from "../plan.ts";
 
-/** Neighbours of each node. */
+/** Neighbors of each node. */
 export type Topology = { readonly [node: string]: readonly string[] };
 
 /**
- * The graph of a name. Neighbours stand in Maelstrom's order, as some programs rely on the first one.
+ * Builds the named topology. Neighbors are listed in Maelstrom's order because some programs rely
+ * on the first entry.
  *
  * @example
  * ```ts
@@ -29,39 +30,42 @@ const GRAPHS: Readonly<Record<TopologyName, (nodes: readonly string[]) => Topolo
   tree2: (nodes) => tree(nodes, 2),
   tree3: (nodes) => tree(nodes, 3),
   tree4: (nodes) => tree(nodes, 4),
-  total: (nodes) => graph(nodes, (at) => [...nodes.keys()].filter((other) => other !== at)),
+  total: (nodes) => graph(nodes, (index) => [...nodes.keys()].filter((other) => other !== index)),
 };
 
-/** Rows of about the square root; the last one may be short. Below, above, right, left. */
+/**
+ * Builds a roughly square grid whose last row may be shorter. Neighbor order: below, above, right,
+ * left.
+ */
 function grid(nodes: readonly string[]): Topology {
   const side = Math.ceil(Math.sqrt(nodes.length));
-  return graph(nodes, (at) => [
-    at + side,
-    at - side,
-    ...((at + 1) % side === 0 ? [] : [at + 1]),
-    ...(at % side === 0 ? [] : [at - 1]),
+  return graph(nodes, (index) => [
+    index + side,
+    index - side,
+    ...((index + 1) % side === 0 ? [] : [index + 1]),
+    ...(index % side === 0 ? [] : [index - 1]),
   ]);
 }
 
-/** One node alone is no line: Maelstrom tells it nothing, not even of itself. */
+/** Builds a line. As in Maelstrom, a single node gets an empty topology. */
 function line(nodes: readonly string[]): Topology {
-  return nodes.length < 2 ? {} : graph(nodes, (at) => [at - 1, at + 1]);
+  return nodes.length < 2 ? {} : graph(nodes, (index) => [index - 1, index + 1]);
 }
 
-/** In tiers, filled from the left: the parent, then the children. */
+/** Builds a tree in level order. Neighbor order: parent, then children. */
 function tree(nodes: readonly string[], branches: number): Topology {
-  return graph(nodes, (at) => [
-    ...(at === 0 ? [] : [Math.floor((at - 1) / branches)]),
-    ...Array.from({ length: branches }, (_, child) => at * branches + 1 + child),
+  return graph(nodes, (index) => [
+    ...(index === 0 ? [] : [Math.floor((index - 1) / branches)]),
+    ...Array.from({ length: branches }, (_, child) => index * branches + 1 + child),
   ]);
 }
 
-/** Places that do not exist are left out. */
-function graph(nodes: readonly string[], neighbors: (at: number) => Iterable<number>): Topology {
+/** Builds a topology from neighbor indexes, skipping indexes that are out of range. */
+function graph(nodes: readonly string[], neighbors: (index: number) => Iterable<number>): Topology {
   return Object.fromEntries(
-    nodes.map((node, at) => [
+    nodes.map((node, index) => [
       node,
-      Array.from(neighbors(at), (other) => nodes[other]).filter((other) => other !== undefined),
+      Array.from(neighbors(index), (other) => nodes[other]).filter((other) => other !== undefined),
     ]),
   );
 }

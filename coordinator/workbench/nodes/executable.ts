@@ -1,5 +1,5 @@
 /**
- * Finds the executable file that `--bin` names.
+ * Resolves the `--bin` argument to an executable file.
  *
  * @module
  */
@@ -8,31 +8,31 @@ import { delimiter, join, resolve } from "node:path";
 import { UserError } from "../../../robots/platform/user_error.ts";
 
 /**
- * With a `/` a path from here; else a file here, and then a command on the PATH. A file's path is
- * canonical, as under Maelstrom, so that a script finds its neighbours from any folder. A command keeps
- * its name: some do different things under different names.
+ * Resolves `bin` against the working directory and then, if it contains no `/`, against PATH. Local
+ * paths are canonicalized, as in Maelstrom, so that a script can find its sibling files. Commands
+ * on PATH are not, because some behave differently depending on their name.
  *
- * @throws UserError (exit 2) when there is none, or when it cannot be executed.
+ * @throws UserError (exit 2) if the file is missing or not executable.
  */
-export function executable(bin: string, path: string = process.env["PATH"] ?? ""): string {
-  const here = resolve(bin);
-  if (isFile(here)) {
-    if (!isExecutable(here))
-      throw new UserError(`cannot run ${bin} because it must be executable: chmod +x ${bin}`, 2);
-    return realpathSync(here);
+export function resolveExecutable(bin: string, path: string = process.env["PATH"] ?? ""): string {
+  const localPath = resolve(bin);
+  if (isFile(localPath)) {
+    if (!isExecutable(localPath))
+      throw new UserError(`cannot run ${bin}: file is not executable (try chmod +x ${bin})`, 2);
+    return realpathSync(localPath);
   }
   if (!bin.includes("/")) {
     for (const directory of path.split(delimiter)) {
       const file = join(directory, bin);
       if (directory !== "" && isFile(file) && isExecutable(file)) return resolve(file);
     }
-    throw new UserError(
-      `cannot run ${bin} because it must be a file here or a command: got neither`,
-      2,
-    );
+    throw new UserError(`cannot run ${bin}: not found in the working directory or on PATH`, 2);
   }
-  const got = statSync(here, { throwIfNoEntry: false }) === undefined ? "nothing" : "a folder";
-  throw new UserError(`cannot run ${bin} because it must be a file: there is ${got}`, 2);
+  const reason =
+    statSync(localPath, { throwIfNoEntry: false }) === undefined
+      ? "no such file"
+      : "is a directory";
+  throw new UserError(`cannot run ${bin}: ${reason}`, 2);
 }
 
 function isFile(path: string): boolean {

@@ -1,21 +1,21 @@
 /**
- * Runs nodes from a module, in virtual time. A restarted node begins with fresh state if the program keeps
- * its state inside its function.
+ * Runs nodes from a module in virtual time. A restarted node has fresh state unless the program
+ * uses module-level variables.
  *
  * @module
  */
 import { seededRandom } from "../../../robots/engine/random.ts";
 import { MemoryDisk } from "../../../robots/storage/disk.ts";
 import { parseJson, stringifyJson } from "../../../robots/engine/json.ts";
-import { LivingNode } from "../../../robots/node/living_node.ts";
+import { NodeRuntime } from "../../../robots/node/node_runtime.ts";
 import type { Message } from "../../../robots/node/message.ts";
 import type { NodeProgram } from "../../../robots/node/node.ts";
 import { type Clock, NS_PER_MS } from "../clock/clock.ts";
 import type { Envelope } from "../network/envelope.ts";
 import { currentRun } from "../../simulator/world/forbid_nondeterminism.ts";
-import type { NodeHost, HostEvents, HostMaker } from "./node_host.ts";
+import type { NodeHost, HostEvents, HostFactory } from "./node_host.ts";
 
-/** What a node wrote for people, kept for when it breaks. */
+/** Number of log lines retained for crash reports. */
 const LAST_LINES_MAX = 20;
 
 export interface ModuleHostOptions {
@@ -29,39 +29,39 @@ export interface ModuleHostOptions {
   readonly acting?: (node: string) => void;
 }
 
-/** Things that happen to a node at one moment of virtual time. A busy one has some thousands. */
-const AT_ONCE_MAX = 100_000;
+/** Maximum events per node at one instant of virtual time. A busy node handles a few thousand. */
+const EVENTS_PER_INSTANT_MAX = 100_000;
 
-/** Frames of our own code, which do not help the author of the program. */
+/** Matches hearsay's own stack frames, which are hidden from the program's author. */
 const OWN_FRAMES =
   /^\s+at .*\/(robots\/(node|storage)|coordinator\/workbench|cli\/(workbench|glomers))\/[a-z_/]+\.[jt]s/;
 
-interface Generation {
+interface NodeInstance {
   readonly name: string;
-  readonly node: LivingNode;
-  readonly broke: (error: unknown) => void;
+  readonly node: NodeRuntime;
+  readonly onError: (error: unknown) => void;
   isPaused: boolean;
-  /** The moment of the last thing that happened, and how many have at that moment. */
-  momentNs: number;
-  atOnce: number;
-  /** What happened to it while it was paused, in order. */
-  held: (() => void)[];
+  /** Time of the latest event, and the number of events handled at that time. */
+  instantNs: number;
+  instantEvents: number;
+  /** Events queued while the node is paused. */
+  queued: (() => void)[];
 }
 
-export function moduleHost(options: ModuleHostOptions): HostMaker {
+export function moduleHost(options: ModuleHostOptions): HostFactory {
   return (events) => new ModuleHost(options, events);
 }
 
 class ModuleHost implements NodeHost {
   readonly #options: ModuleHostOptions;
   readonly #events: HostEvents;
-  readonly #generations = new Map<string, Generation>();
-  /** Lives of each node so far: each draws its own luck. */
-  readonly #births = new Map<string, number>();
-  /** What each node has written, in all its lives of this run. */
+  readonly #instances = new Map<string, NodeInstance>();
+  /** Number of starts per node. Each generation gets its own random stream. */
+  readonly #startCounts = new Map<string, number>();
+  /** Each node's disk, which survives restarts within the run. */
   readonly #disks = new Map<string, MemoryDisk>();
   /** The node whose code ran last: an unhandled rejection is attributed to it. */
-  #acting: Generation | undefined;
+  #active: NodeInstance | undefined;
   readonly #run = currentRun();
 
   constructor(options: ModuleHostOptions, events: HostEvents) {
@@ -70,15 +70,18 @@ class ModuleHost implements NodeHost {
     process.on("unhandledRejection", this.#uncaught);
   }
 
-  /** Hears of every promise in the process: those of others are theirs. */
+  /**
+   * Handles unhandled rejections. The event is process-wide, so rejections from other runs are
+   * ignored.
+   */
   readonly #uncaught = (error: unknown): void => {
-    if (currentRun() === this.#run) this.#acting?.broke(error);
+    if (currentRun() === this.#run) this.#active?.onError(error);
   };
 
   start(name: string): void {
     const { program, clock, seed, args } = this.#options;
-    const birth = (this.#births.get(name) ?? 0) + 1;
-    this.#births.set(name, birth);
+    const startCount = (this.#startCounts.get(name) ?? 0) + 1;
+    this.#startCounts.set(name, startCount);
     const lastLines: string[] = [];
     const log = (text: string): void => {
       for (const line of text.split("\n")) {
@@ -86,119 +89,122 @@ class ModuleHost implements NodeHost {
         this.#options.log?.(name, line);
       }
     };
-    const broke = (error: unknown): void => {
-      if (this.#generations.get(name) !== generation) return;
-      this.#generations.delete(name);
+    const onError = (error: unknown): void => {
+      if (this.#instances.get(name) !== instance) return;
+      this.#instances.delete(name);
       node.end();
       log(stackOf(error));
-      const how = `its program broke: ${error instanceof Error ? error.message : String(error)}`;
+      const how = `uncaught error: ${error instanceof Error ? error.message : String(error)}`;
       this.#events.crashed({ node: name, atNs: clock.nowNs(), how, lastLines });
     };
     const disk = this.#disks.get(name) ?? new MemoryDisk();
     this.#disks.set(name, disk);
     let sent = 0;
-    const node = new LivingNode(program, {
+    const node = new NodeRuntime(program, {
       args,
       disk,
       nowMs: () => this.#events.clockMs(name),
-      random: seededRandom(`${seed}:${name}:${birth}`),
+      random: seededRandom(`${seed}:${name}:${startCount}`),
       after: (delayMs, action) =>
-        clock.at(clock.nowNs() + delayMs * NS_PER_MS, () => this.#happen(generation, action)),
+        clock.at(clock.nowNs() + delayMs * NS_PER_MS, () => this.#dispatch(instance, action)),
       send: (message) => {
         sent += 1;
-        // Serialized as by a real node: later changes of the object have no effect.
+        // Serialize as a real node would, so that later mutation of the object has no effect.
         const line = stringifyJson(message);
         const reason = this.#events.send(parseJson(line) as Message, line);
         if (reason === undefined) return;
         this.#events.badOutput({ node: name, atNs: clock.nowNs(), line: sent, text: line, reason });
       },
       log,
-      broke,
+      onError,
     });
-    const generation: Generation = {
+    const instance: NodeInstance = {
       name,
       node,
-      broke,
+      onError,
       isPaused: false,
-      momentNs: 0,
-      atOnce: 0,
-      held: [],
+      instantNs: 0,
+      instantEvents: 0,
+      queued: [],
     };
-    this.#generations.set(name, generation);
+    this.#instances.set(name, instance);
   }
 
   deliver(name: string, envelope: Envelope): void {
-    const generation = this.#generations.get(name);
-    if (generation === undefined) return;
-    // Each receiver gets its own copy, which it may change.
+    const instance = this.#instances.get(name);
+    if (instance === undefined) return;
+    // Give each receiver its own copy, which it may mutate.
     const { src, dest, body, line = stringifyJson({ src, dest, body }) } = envelope;
-    this.#happen(generation, () => generation.node.receive(parseJson(line) as Message));
+    this.#dispatch(instance, () => instance.node.receive(parseJson(line) as Message));
   }
 
   kill(name: string): Promise<void> {
-    this.#generations.get(name)?.node.end();
-    this.#generations.delete(name);
+    this.#instances.get(name)?.node.end();
+    this.#instances.delete(name);
     return Promise.resolve();
   }
 
-  forget(name: string): void {
+  wipeDisk(name: string): void {
     this.#disks.delete(name);
   }
 
   pause(name: string): void {
-    const generation = this.#generations.get(name);
-    if (generation !== undefined) generation.isPaused = true;
+    const instance = this.#instances.get(name);
+    if (instance !== undefined) instance.isPaused = true;
   }
 
   resume(name: string): void {
-    const generation = this.#generations.get(name);
-    if (generation === undefined) return;
-    generation.isPaused = false;
-    const { held } = generation;
-    generation.held = [];
-    for (const action of held) this.#happen(generation, action);
+    const instance = this.#instances.get(name);
+    if (instance === undefined) return;
+    instance.isPaused = false;
+    const { queued } = instance;
+    instance.queued = [];
+    for (const action of queued) this.#dispatch(instance, action);
   }
 
   stop(): Promise<void> {
-    for (const { node } of this.#generations.values()) node.end();
-    this.#generations.clear();
+    for (const { node } of this.#instances.values()) node.end();
+    this.#instances.clear();
     process.off("unhandledRejection", this.#uncaught);
     return Promise.resolve();
   }
 
-  #happen(generation: Generation, action: () => void): void {
-    if (generation.isPaused) {
-      generation.held.push(action);
+  #dispatch(instance: NodeInstance, action: () => void): void {
+    if (instance.isPaused) {
+      instance.queued.push(action);
       return;
     }
-    if (this.#standsStill(generation)) return;
-    this.#acting = generation;
-    this.#options.acting?.(generation.name);
+    if (this.#detectLivelock(instance)) return;
+    this.#active = instance;
+    this.#options.acting?.(instance.name);
     action();
   }
 
-  /** Whether so much has happened to it at this moment that time would never go on. */
-  #standsStill(generation: Generation): boolean {
+  /**
+   * Crashes the node and returns true if it has handled too many events without virtual time
+   * advancing.
+   */
+  #detectLivelock(instance: NodeInstance): boolean {
     const nowNs = this.#options.clock.nowNs();
-    if (nowNs !== generation.momentNs) {
-      generation.momentNs = nowNs;
-      generation.atOnce = 0;
+    if (nowNs !== instance.instantNs) {
+      instance.instantNs = nowNs;
+      instance.instantEvents = 0;
     }
-    generation.atOnce += 1;
-    if (generation.atOnce <= AT_ONCE_MAX) return false;
-    const what = `it lets no time pass: ${AT_ONCE_MAX} messages and timers at the same moment`;
-    generation.broke(new StandStill(what));
+    instance.instantEvents += 1;
+    if (instance.instantEvents <= EVENTS_PER_INSTANT_MAX) return false;
+    const message = `livelock: ${EVENTS_PER_INSTANT_MAX} messages and timers without time advancing`;
+    instance.onError(new LivelockError(message));
     return true;
   }
 }
 
-/** Thrown by nobody: where it was noticed says nothing. */
-class StandStill extends Error {
-  override readonly name = "StandStill";
+/** Reports a livelock. Has no stack trace, because the point of detection is not the cause. */
+class LivelockError extends Error {
+  override readonly name = "LivelockError";
   override readonly stack = "";
 }
 
-/** An error and where in the program it came from. */
+/** Formats an error's stack trace without hearsay's own frames. */
 function stackOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   const lines = (error.stack || error.message).split("\n");

@@ -1,63 +1,63 @@
 /**
- * Where nodes run: as processes on stdin and stdout, or from a module in virtual time.
+ * Interface for hosting nodes, either as child processes or as a module in virtual time.
  *
  * @module
  */
 import type { Message } from "../../../robots/node/message.ts";
 import type { Envelope } from "../network/envelope.ts";
 
-/** A node that ended by itself. */
+/** An unexpected node exit. */
 export interface Crash {
   readonly node: string;
   readonly atNs: number;
-  /** In words: `exit code 1`, `signal SIGSEGV`, `cannot start: …`. */
+  /** Cause, such as `exit code 1`, `signal SIGSEGV` or `cannot start: …`. */
   readonly how: string;
-  /** The last lines that it wrote for people. */
+  /** The node's last log lines. */
   readonly lastLines: readonly string[];
 }
 
-/** Something that is no message. */
+/** Node output that is not a valid message. */
 export interface BadOutput {
   readonly node: string;
   readonly atNs: number;
-  /** Which line of its output, from 1; 0 when it is not about a line, such as a closed stdin. */
+  /** One-based output line number, or 0 for problems without a line, such as a closed stdin. */
   readonly line: number;
-  /** Its beginning. */
+  /** The line, possibly truncated. */
   readonly text: string;
   readonly reason: string;
 }
 
-/** Hears what nodes do, and gives them the time. */
+/** Callbacks through which a host reports node activity and reads the time. */
 export interface HostEvents {
   /**
-   * A message for the network, and its line when it came as one.
+   * Sends a message to the network, with its original line if there is one.
    *
-   * @param writer The node that wrote it, when it is not `src`: nodes may hand on what others asked them.
-   * @returns Why it cannot be sent, when it cannot: there is nobody of that name.
+   * @param writer The actual sender, if different from `src`, as when a node forwards a request.
+   * @returns An error message if the message cannot be sent, for example to an unknown receiver.
    */
   send(message: Message, line?: string, writer?: string): string | undefined;
   crashed(crash: Crash): void;
   badOutput(bad: BadOutput): void;
-  /** What the clock of a node shows, in milliseconds since the run began. */
+  /** Returns a node's local time in milliseconds since the start of the run. */
   clockMs(node: string): number;
 }
 
-/** Keeps the nodes of one run. A node that is not running ignores what it is sent. */
+/** Hosts the nodes of one run. Messages to a node that is not running are ignored. */
 export interface NodeHost {
-  /** Begins a life of a node; it has to be told its name with `init`. */
+  /** Starts a new generation of a node. The caller must then send `init`. */
   start(node: string): void;
   deliver(node: string, envelope: Envelope): void;
-  /** Without a warning. Resolves when it is gone; nothing of it is heard afterwards. */
+  /** Kills a node. Resolves when it has exited, after which it produces no more events. */
   kill(node: string): Promise<void>;
-  /** From its next life on, a node's disk is empty. */
-  forget(node: string): void;
-  /** What a node has written without ending the line, or the beginning of it. */
-  unfinished?(node: string): string;
+  /** Gives the node an empty disk on its next start. */
+  wipeDisk(node: string): void;
+  /** Returns the output that a node has written since its last newline, possibly truncated. */
+  partialLine?(node: string): string;
   pause(node: string): void;
   resume(node: string): void;
-  /** Ends all nodes and everything that they started. */
+  /** Stops all nodes and their child processes. */
   stop(): Promise<void>;
 }
 
-/** Makes the host of a run. */
-export type HostMaker = (events: HostEvents) => NodeHost;
+/** Creates the host for a run. */
+export type HostFactory = (events: HostEvents) => NodeHost;

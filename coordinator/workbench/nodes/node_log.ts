@@ -6,45 +6,45 @@
 import { createWriteStream, type WriteStream } from "node:fs";
 import type { Readable } from "node:stream";
 import { stripVTControlCharacters } from "node:util";
-import { beginningOf } from "./node_output.ts";
+import { printablePrefix } from "./node_output.ts";
 import { LineReader } from "../../../robots/node/line_reader.ts";
 
-/** Lines that tell of a crash. */
+/** Number of lines included in a crash report. */
 const LAST_LINES_MAX = 20;
 
-/** Kept for them. A stack of 20 lines has a tenth of it. */
+/** Bytes retained for crash reports, about ten times the size of a 20-line stack trace. */
 const LAST_BYTES = 16_384;
 
-/** Of one node: a program that writes without end must not fill the disk. */
+/** Log size limit per node, so that a runaway program cannot fill the disk. */
 const FILE_BYTES_MAX = 256 * 1024 * 1024;
 
-/** A longer line is not shown on the terminal. */
+/** Maximum length of a line shown on the terminal. */
 const LINE_BYTES_MAX = 65_536;
 
 export interface NodeLogOptions {
-  /** @default none */
+  /** Path of the log file. If omitted, no file is written. */
   readonly file?: string;
-  /** Hears every line, made printable. */
+  /** Called with each line, with control characters escaped. */
   readonly line?: (line: string) => void;
 }
 
-/** The log of all lives of a node. */
+/** A node's log, shared by all of its generations. */
 export class NodeLog {
   readonly #file: WriteStream | undefined;
   readonly #line: ((line: string) => void) | undefined;
   #fileBytes = 0;
-  /** Lives that write faster than the disk. */
-  #waiting: Readable[] = [];
+  /** Streams paused for backpressure from the log file. */
+  #paused: Readable[] = [];
 
   constructor({ file, line }: NodeLogOptions) {
     this.#file = file === undefined ? undefined : createWriteStream(file);
-    const goOn = (): void => this.#goOn();
-    // A log that cannot be written must not end the run.
-    this.#file?.on("error", goOn).on("drain", goOn);
+    const resume = (): void => this.#resumeStreams();
+    // A log write error must not abort the run.
+    this.#file?.on("error", resume).on("drain", resume);
     this.#line = line;
   }
 
-  /** Takes down what a life writes. Returns its last lines when asked. */
+  /** Appends a process's stderr to the log. Returns a function that reads its last lines. */
   follow(stderr: Readable): () => string[] {
     const last: Buffer[] = [];
     let lastBytes = 0;
@@ -61,7 +61,7 @@ export class NodeLog {
     return () => lastLines(Buffer.concat(last).subarray(-LAST_BYTES).toString());
   }
 
-  /** Resolves when everything is on the disk. */
+  /** Flushes and closes the log file. */
   async close(): Promise<void> {
     const file = this.#file;
     if (file === undefined || file.destroyed) return;
@@ -75,21 +75,21 @@ export class NodeLog {
     if (this.#file?.writable !== true || this.#fileBytes >= FILE_BYTES_MAX) return;
     this.#fileBytes += chunk.length;
     if (this.#fileBytes >= FILE_BYTES_MAX) {
-      this.#file.write(`… more than ${FILE_BYTES_MAX} bytes are not kept\n`);
+      this.#file.write(`… log truncated at ${FILE_BYTES_MAX} bytes\n`);
     } else if (!this.#file.write(chunk)) {
       stderr.pause();
-      this.#waiting.push(stderr);
+      this.#paused.push(stderr);
     }
   }
 
-  #goOn(): void {
-    for (const stderr of this.#waiting) stderr.resume();
-    this.#waiting = [];
+  #resumeStreams(): void {
+    for (const stderr of this.#paused) stderr.resume();
+    this.#paused = [];
   }
 }
 
-function readerFor(say: (line: string) => void): LineReader {
-  const line = (text: string): void => say(forPeople(text));
+function readerFor(onLine: (line: string) => void): LineReader {
+  const line = (text: string): void => onLine(sanitizeLine(text));
   return new LineReader({ line, bad: line }, LINE_BYTES_MAX);
 }
 
@@ -98,10 +98,13 @@ function lastLines(text: string): string[] {
     .split("\n")
     .filter((line) => line.trim() !== "")
     .slice(-LAST_LINES_MAX)
-    .map(forPeople);
+    .map(sanitizeLine);
 }
 
-/** Without colours, which would be unreadable as escapes. */
-function forPeople(line: string): string {
-  return beginningOf(stripVTControlCharacters(line).replaceAll("\t", "  ").trimEnd(), 1000);
+/**
+ * Prepares a line for display. Color codes are stripped because they would be unreadable when
+ * escaped.
+ */
+function sanitizeLine(line: string): string {
+  return printablePrefix(stripVTControlCharacters(line).replaceAll("\t", "  ").trimEnd(), 1000);
 }

@@ -1,5 +1,5 @@
 /**
- * From a line on a node's stdout to a message, or what is wrong with it (doc/protocol.md of
+ * Parses and validates the lines that a node writes to stdout (doc/protocol.md in
  * jepsen-io/maelstrom).
  *
  * @module
@@ -8,38 +8,39 @@ import { isNumber, isObject, parseJson, stringifyJson } from "../../../robots/en
 import type { Message } from "../../../robots/node/message.ts";
 import { printable } from "../../ui/terminal/printable.ts";
 
-/** Shown of a line, and of a value in a reason. */
+/** Truncation limits for lines and values quoted in error messages. */
 const TEXT_CHARACTERS_MAX = 200;
 const VALUE_CHARACTERS_MAX = 60;
 
-/** The message on a line, or in words why it is none. */
+/** Parses a line. Returns the message, or an error string if the line is invalid. */
 export function readMessage(line: string): Message | string {
   let value: unknown;
   try {
     value = parseJson(line);
   } catch (error) {
-    if (line.trim() === "") return "must be a JSON object: it is empty";
-    return `must be JSON: ${beginningOf((error as Error).message, TEXT_CHARACTERS_MAX)}`;
+    if (line.trim() === "") return "must be a JSON object, got an empty line";
+    return `must be JSON: ${printablePrefix((error as Error).message, TEXT_CHARACTERS_MAX)}`;
   }
-  if (!isObject(value)) return `must be a JSON object: got ${shown(value)}`;
+  if (!isObject(value)) return `must be a JSON object, got ${formatValue(value)}`;
   const { src, dest, body } = value;
-  if (typeof src !== "string") return `src must be a string: got ${shown(src)}`;
-  if (typeof dest !== "string") return `dest must be a string: got ${shown(dest)}`;
-  if (!isObject(body)) return `body must be an object: got ${shown(body)}`;
-  const { type, in_reply_to: answered } = body;
-  // Many acknowledge among themselves without a type, and Maelstrom lets them: the asker knows the id.
-  if (type === undefined && isNumber(answered)) return { src, dest, body: { ...body, type: "" } };
-  if (typeof type !== "string") return `body.type must be a string: got ${shown(type)}`;
+  if (typeof src !== "string") return `src must be a string, got ${formatValue(src)}`;
+  if (typeof dest !== "string") return `dest must be a string, got ${formatValue(dest)}`;
+  if (!isObject(body)) return `body must be an object, got ${formatValue(body)}`;
+  const { type, in_reply_to: inReplyTo } = body;
+  // Many programs omit the type from node-to-node acknowledgments. Maelstrom allows this, since the
+  // ID identifies the request.
+  if (type === undefined && isNumber(inReplyTo)) return { src, dest, body: { ...body, type: "" } };
+  if (typeof type !== "string") return `body.type must be a string, got ${formatValue(type)}`;
   return value as unknown as Message;
 }
 
-/** The beginning of a text from a node, with everything that is not printable as an escape. */
-export function beginningOf(text: string, charactersMax: number = TEXT_CHARACTERS_MAX): string {
+/** Truncates node output and escapes non-printable characters. */
+export function printablePrefix(text: string, charactersMax: number = TEXT_CHARACTERS_MAX): string {
   if (text.length <= charactersMax) return printable(text);
   return `${printable(text.slice(0, charactersMax))}…`;
 }
 
-function shown(value: unknown): string {
+function formatValue(value: unknown): string {
   if (value === undefined) return "nothing";
-  return beginningOf(stringifyJson(value), VALUE_CHARACTERS_MAX);
+  return printablePrefix(stringifyJson(value), VALUE_CHARACTERS_MAX);
 }

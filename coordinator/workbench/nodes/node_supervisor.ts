@@ -1,6 +1,6 @@
 /**
- * The nodes of a run as the network and the nemesis see them: they are started and named, killed and
- * started again, paused and cut off from each other.
+ * Connects nodes to the network and manages their lifecycle: start, init, kill, restart, pause and
+ * partition.
  *
  * @module
  */
@@ -9,52 +9,59 @@ import type { Body } from "../../../robots/node/message.ts";
 import { type Clock, NS_PER_MS } from "../clock/clock.ts";
 import type { Envelope } from "../network/envelope.ts";
 import { type FaultEvent, HEALED, nodeStep } from "../network/fault_schedule.ts";
-import type { BadOutput, Crash, NodeHost, HostMaker } from "./node_host.ts";
-import { MissedAnswers, toldMissed, type Unanswered } from "../clients/missed_answers.ts";
+import type { BadOutput, Crash, NodeHost, HostFactory } from "./node_host.ts";
+import {
+  UnmatchedResponses,
+  formatUnmatched,
+  type TimedOutRequest,
+} from "../clients/unmatched_responses.ts";
 import type { Network } from "../network/network.ts";
 import type { TestPlan } from "../plan.ts";
-import type { TooLate } from "../record/record.ts";
+import type { LateResponse } from "../record/record.ts";
 
-/** For a node to answer `init`, as in Maelstrom. */
-export const INIT_MS_MAX = 10_000;
+/** Timeout for the `init` response, the same as Maelstrom's. */
+const INIT_MS_MAX = 10_000;
 
-/** Kept for a node that has not spoken yet: a quick one may gossip to it, but not a flood. More is lost. */
+/**
+ * Maximum messages buffered for a node that has not sent anything yet. Further messages are
+ * dropped.
+ */
 export const EARLY_MESSAGES_MAX = 10_000;
 
 export interface NodeSupervisorOptions {
   readonly plan: TestPlan;
   readonly clock: Clock;
   readonly network: Network;
-  readonly host: HostMaker;
+  readonly host: HostFactory;
   readonly clientName: () => string;
   readonly wasClient: (name: string) => boolean;
   readonly crashed: (crash: Crash) => void;
   readonly badOutput: (bad: BadOutput) => void;
-  readonly tooLate: (late: TooLate) => void;
+  readonly onLateResponse: (late: LateResponse) => void;
 }
 
 export class NodeSupervisor {
   readonly #options: NodeSupervisorOptions;
   readonly #host: NodeHost;
-  /** Answers that matched no request. */
-  readonly missed = new MissedAnswers((node) => this.#host.unfinished?.(node) ?? "");
-  /** Nodes that the nemesis has killed or paused, or that ended by themselves. */
+  /** Responses that matched no request. */
+  readonly unmatched = new UnmatchedResponses((node) => this.#host.partialLine?.(node) ?? "");
+  /** Nodes that are currently killed, paused or crashed. */
   readonly #killed = new Set<string>();
   readonly #paused = new Set<string>();
   readonly #crashed = new Set<string>();
-  /** Those that have answered a client which had closed. */
+  /** Nodes that have responded to a closed client. */
   readonly #late = new Set<string>();
-  /** Nodes that have not answered `init` yet, and how to give them up. */
-  readonly #unnamed = new Map<string, (problem: string) => void>();
+  /** Callbacks that abort pending `init` requests, by node. */
+  readonly #pendingInits = new Map<string, (problem: string) => void>();
   /**
-   * What waits for nodes that have not spoken yet. Nodes begin together, and one that starts slowly
-   * would find the gossip of the others behind its `init`. Many handle each message in a thread of its
-   * own and would answer such gossip before they know their name.
+   * Messages buffered for nodes that have not sent anything yet. A slow-starting node would
+   * otherwise find peer gossip queued right behind its `init`. Many programs handle messages
+   * concurrently and would respond to that gossip before they know their own ID.
    */
   readonly #early = new Map<string, Envelope[]>();
-  #isCut = false;
+  #isPartitioned = false;
   #hasPaused = false;
-  #isOver = false;
+  #isStopped = false;
 
   constructor(options: NodeSupervisorOptions) {
     this.#options = options;
@@ -62,27 +69,28 @@ export class NodeSupervisor {
     this.#host = options.host({
       send: (message, line, writer = message.src) => {
         const { src, dest } = message;
-        this.#spoke(writer);
+        this.#flushEarly(writer);
         if (this.#late.has(writer) && plan.delivery === "maelstrom") return undefined;
         if (src !== writer && !network.has(src) && !options.wasClient(src))
-          return `src must be ${writer} or whoever it forwards for: got ${stringifyJson(src)}`;
-        // An answer to a client that has given up was meant for nobody else.
-        const isNobody = !network.has(dest) && !options.wasClient(dest);
-        if (src !== writer || dest === writer || isNobody)
-          this.missed.note(writer, message, options.clock.nowNs(), true);
-        // Clients answer nobody; and who hears its own answer mostly breaks, which would tell less.
+          return `src must be ${writer} or the sender of a forwarded message, got ${stringifyJson(src)}`;
+        // A response to a closed client is late, not misaddressed.
+        const isUnknownDest = !network.has(dest) && !options.wasClient(dest);
+        if (src !== writer || dest === writer || isUnknownDest)
+          this.unmatched.record(writer, message, options.clock.nowNs(), true);
+        // Clients never send responses, so the node forgot to swap src and dest. Delivering the
+        // message would usually crash the node with a less helpful error.
         if (dest === writer && options.wasClient(src) && message.body.in_reply_to !== undefined)
-          return `src must be ${dest} and dest ${src}, not as in the request: got src "${src}" and dest "${dest}"`;
-        if (isNobody)
-          return `there must be a node, client or service of that name: got ${stringifyJson(dest)}`;
-        if (!network.send(message, line, writer)) this.#answeredNobody(writer, dest);
+          return `src must be ${dest} and dest must be ${src} (the reverse of the request), got src "${src}" and dest "${dest}"`;
+        if (isUnknownDest)
+          return `dest must be a known node, client or service, got ${stringifyJson(dest)}`;
+        if (!network.send(message, line, writer)) this.#reportLateResponse(writer, dest);
         return undefined;
       },
       crashed: (crash) => {
         this.#crashed.add(crash.node);
         network.setDown(crash.node, true);
-        this.#unnamed.get(crash.node)?.(
-          `${crash.node} ended before it answered init: ${crash.how}`,
+        this.#pendingInits.get(crash.node)?.(
+          `${crash.node} exited before responding to init: ${crash.how}`,
         );
         options.crashed(crash);
       },
@@ -97,31 +105,33 @@ export class NodeSupervisor {
     }
   }
 
-  /** Nodes that have not ended by themselves. */
+  /** Number of nodes that have not crashed. */
   get running(): number {
     return this.#options.plan.nodes.length - this.#crashed.size;
   }
 
-  /** Starts and names all nodes at once; resolves with what went wrong. */
-  async begin(): Promise<string | undefined> {
+  /**
+   * Starts and initializes all nodes concurrently. Resolves with the first error message, if any.
+   */
+  async start(): Promise<string | undefined> {
     const { nodes } = this.#options.plan;
     for (const node of nodes) this.#start(node);
     const problems = await Promise.all(nodes.map((node) => this.#init(node)));
     return problems.find((problem) => problem !== undefined);
   }
 
-  /** Applies a fault; returns false once there must be none any more. */
+  /** Applies a fault event. Returns false if the supervisor has stopped. */
   inject({ f, cuts = [], nodes = [], forgets, rule }: FaultEvent): boolean {
-    if (this.#isOver) return false;
+    if (this.#isStopped) return false;
     const { faults } = this.#options.network;
-    if (rule !== undefined && (f === "kill" || f === "pause")) faults.note(rule);
+    if (rule !== undefined && (f === "kill" || f === "pause")) faults.recordFiring(rule);
     switch (f) {
       case "cut":
       case "heal":
-        // Rules begin and end by themselves.
+        // The injector already enforces partitions from the fault plan.
         if (rule !== undefined) break;
-        this.#options.network.cut(cuts);
-        this.#isCut = f === "cut";
+        this.#options.network.partition(cuts);
+        this.#isPartitioned = f === "cut";
         break;
       case "kill":
         for (const node of nodes) this.#kill(node, forgets);
@@ -139,17 +149,17 @@ export class NodeSupervisor {
     return true;
   }
 
-  /** What ends every fault that is in force. */
-  cures(atNs: number): FaultEvent[] {
-    const cures: FaultEvent[] = [];
-    if (this.#isCut) cures.push({ ...HEALED, atNs });
-    if (this.#killed.size > 0) cures.push({ ...nodeStep("restart", [...this.#killed]), atNs });
-    if (this.#paused.size > 0) cures.push({ ...nodeStep("resume", [...this.#paused]), atNs });
-    return cures;
+  /** Returns the events that end all active faults. */
+  recoveryEvents(atNs: number): FaultEvent[] {
+    const events: FaultEvent[] = [];
+    if (this.#isPartitioned) events.push({ ...HEALED, atNs });
+    if (this.#killed.size > 0) events.push({ ...nodeStep("restart", [...this.#killed]), atNs });
+    if (this.#paused.size > 0) events.push({ ...nodeStep("resume", [...this.#paused]), atNs });
+    return events;
   }
 
   async stop(): Promise<void> {
-    this.#isOver = true;
+    this.#isStopped = true;
     await this.#host.stop();
   }
 
@@ -173,20 +183,26 @@ export class NodeSupervisor {
     else if (early.length < EARLY_MESSAGES_MAX) early.push(envelope);
   }
 
-  /** Whoever speaks has heard its name: it may ask others before it answers `init`. */
-  #spoke(node: string): void {
+  /**
+   * Delivers buffered messages on a node's first output. Any output implies that it has processed
+   * `init`, and it may need peer responses before it can send `init_ok`.
+   */
+  #flushEarly(node: string): void {
     const early = this.#early.get(node);
     if (early === undefined) return;
     this.#early.delete(node);
     for (const envelope of early) this.#host.deliver(node, envelope);
   }
 
-  /** Who was paused cannot know how late it is; Maelstrom pauses nobody. */
-  #answeredNobody(node: string, client: string): void {
-    const { clock, tooLate } = this.#options;
-    if (this.#isOver || this.#late.has(node) || this.#hasPaused) return;
+  /**
+   * Reports a response to a closed client. Skipped after any pause, because a paused node cannot
+   * know it is late and Maelstrom never pauses nodes.
+   */
+  #reportLateResponse(node: string, client: string): void {
+    const { clock, onLateResponse } = this.#options;
+    if (this.#isStopped || this.#late.has(node) || this.#hasPaused) return;
     this.#late.add(node);
-    tooLate({ node, client, atNs: clock.nowNs() });
+    onLateResponse({ node, client, atNs: clock.nowNs() });
   }
 
   #start(node: string): void {
@@ -200,23 +216,23 @@ export class NodeSupervisor {
     this.#killed.add(node);
     this.#paused.delete(node);
     this.#options.network.setDown(node, true);
-    // Nobody waits any more for this life's answer.
-    this.#unnamed.get(node)?.(`${node} was killed before it answered init`);
+    // Abort this generation's pending `init` request.
+    this.#pendingInits.get(node)?.(`${node} was killed before responding to init`);
     void this.#host.kill(node);
-    if (forgets) this.#host.forget(node);
+    if (forgets) this.#host.wipeDisk(node);
   }
 
   #restart(node: string): void {
     if (!this.#killed.delete(node)) return;
     this.#start(node);
     this.#options.network.setDown(node, false);
-    void this.#beginAgain(node);
+    void this.#reinitialize(node);
   }
 
-  async #beginAgain(node: string): Promise<void> {
+  async #reinitialize(node: string): Promise<void> {
     const how = await this.#init(node);
-    const isWanted = !this.#isOver && !this.#killed.has(node) && !this.#crashed.has(node);
-    if (how !== undefined && isWanted)
+    const shouldBeRunning = !this.#isStopped && !this.#killed.has(node) && !this.#crashed.has(node);
+    if (how !== undefined && shouldBeRunning)
       this.#options.crashed({ node, atNs: this.#options.clock.nowNs(), how, lastLines: [] });
   }
 
@@ -231,7 +247,7 @@ export class NodeSupervisor {
     if (this.#paused.delete(node)) this.#host.resume(node);
   }
 
-  /** Tells a node its name; resolves with what went wrong. */
+  /** Sends `init` to a node. Resolves with an error message on failure. */
   #init(node: string): Promise<string | undefined> {
     const { network, clock, plan } = this.#options;
     const name = this.#options.clientName();
@@ -240,13 +256,13 @@ export class NodeSupervisor {
       const end = (problem?: string): void => {
         cancel();
         network.detach(name);
-        this.#unnamed.delete(node);
+        this.#pendingInits.delete(node);
         resolve(problem);
       };
-      this.#unnamed.set(node, end);
+      this.#pendingInits.set(node, end);
       const cancel = clock.at(request.sentNs + INIT_MS_MAX * NS_PER_MS, () =>
         end(
-          `${node} must answer init within ${INIT_MS_MAX / 1000} s: ${this.#insteadOfAnswer(request)}`,
+          `${node} must respond to init within ${INIT_MS_MAX / 1000} s: ${this.#explainTimeout(request)}`,
         ),
       );
       network.attach(name, {
@@ -254,8 +270,8 @@ export class NodeSupervisor {
         deliver: (envelope) => {
           const { src, writer = src, body } = envelope;
           if (body.in_reply_to !== request.messageId)
-            this.missed.note(writer, envelope, clock.nowNs(), false);
-          else end(body.type === "init_ok" ? undefined : misnamed(node, body));
+            this.unmatched.record(writer, envelope, clock.nowNs(), false);
+          else end(body.type === "init_ok" ? undefined : badInitResponse(node, body));
         },
       });
       const body = { type: "init", msg_id: request.messageId, node_id: node, node_ids: plan.nodes };
@@ -263,13 +279,13 @@ export class NodeSupervisor {
     });
   }
 
-  #insteadOfAnswer(request: Unanswered): string {
-    const missed = this.missed.of(request);
-    if (missed === undefined) return "it did not (does it flush stdout after each line?)";
-    return toldMissed(missed);
+  #explainTimeout(request: TimedOutRequest): string {
+    const unmatched = this.unmatched.find(request);
+    if (unmatched === undefined) return "no response received (is stdout flushed after each line?)";
+    return formatUnmatched(unmatched);
   }
 }
 
-function misnamed(node: string, body: Body): string {
-  return `${node} must answer init with init_ok: got ${stringifyJson(body)}`;
+function badInitResponse(node: string, body: Body): string {
+  return `${node} must respond to init with init_ok, got ${stringifyJson(body)}`;
 }

@@ -1,6 +1,6 @@
 /**
- * Processes together with those that they started: by their group, and by a mark in their environment
- * those that left it.
+ * Kills process trees. Descendants are found by process group, or by an environment marker if they
+ * left the group.
  *
  * @module
  */
@@ -9,48 +9,51 @@ import { setTimeout } from "node:timers/promises";
 
 import { signalProcess } from "../../../robots/platform/signal_process.ts";
 
-/** Variable of the environment that marks the processes of a run, and what they start. */
+/** Environment variable that marks a run's processes and their descendants. */
 export const MARK_VARIABLE = "HEARSAY_NODE";
 
-/** Looks for processes that start others faster than one look takes. */
-const LOOKS_MAX = 40;
+/** Maximum number of scans. Several are needed because processes may fork during a scan. */
+const SCANS_MAX = 40;
 
-/** Who is about to become another program shows nothing of its environment for a moment. */
-const QUIET_LOOKS = 2;
-const LOOK_MS = 20;
+/**
+ * Consecutive empty scans required, because a process's environment is briefly unreadable during
+ * exec.
+ */
+const EMPTY_SCANS = 2;
+const SCAN_INTERVAL_MS = 20;
 
-/** Signals all of a group; one that is gone has nobody who would hear it. */
+/** Signals a process group. Does nothing if the group no longer exists. */
 export function signalGroup(leader: number, signal: NodeJS.Signals): void {
   signalProcess(-leader, signal);
 }
 
 /**
- * Kills all processes whose mark begins so, wherever they went. Only Linux shows what others have in
- * their environment; elsewhere this does nothing.
+ * Kills all processes whose marker starts with `mark`. Requires Linux's /proc and does nothing
+ * elsewhere.
  */
 export async function killMarked(mark: string): Promise<void> {
-  let quietLooks = 0;
-  for (let look = 0; look < LOOKS_MAX; look++) {
-    const found = await marked(mark);
-    for (const each of found) signalProcess(each, "SIGKILL");
-    quietLooks = found.length === 0 ? quietLooks + 1 : 0;
-    if (quietLooks === QUIET_LOOKS) return;
-    await setTimeout(LOOK_MS);
+  let emptyScans = 0;
+  for (let scan = 0; scan < SCANS_MAX; scan++) {
+    const found = await findMarked(mark);
+    for (const pid of found) signalProcess(pid, "SIGKILL");
+    emptyScans = found.length === 0 ? emptyScans + 1 : 0;
+    if (emptyScans === EMPTY_SCANS) return;
+    await setTimeout(SCAN_INTERVAL_MS);
   }
 }
 
-/** Ids of processes whose mark begins so. One that has ended is not among them. */
-export async function marked(mark: string): Promise<number[]> {
+/** Returns the IDs of running processes whose marker starts with `mark`. */
+async function findMarked(mark: string): Promise<number[]> {
   const names = await readdir("/proc").catch(() => []);
   const found = await Promise.all(
-    names.filter((name) => /^\d+$/.test(name)).map((name) => isMarked(name, mark)),
+    names.filter((name) => /^\d+$/.test(name)).map((name) => pidIfMarked(name, mark)),
   );
   return found.filter((id) => id !== undefined);
 }
 
-async function isMarked(name: string, mark: string): Promise<number | undefined> {
-  // Those of others cannot be read, and some end meanwhile.
+async function pidIfMarked(name: string, mark: string): Promise<number | undefined> {
+  // The read fails for other users' processes and for processes that have just exited.
   const environment = await readFile(`/proc/${name}/environ`, "latin1").catch(() => "");
-  const isOurs = `\0${environment}`.includes(`\0${MARK_VARIABLE}=${mark}`);
-  return isOurs ? Number(name) : undefined;
+  const hasMark = `\0${environment}`.includes(`\0${MARK_VARIABLE}=${mark}`);
+  return hasMark ? Number(name) : undefined;
 }

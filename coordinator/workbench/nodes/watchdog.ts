@@ -1,6 +1,6 @@
 /**
- * Kills the nodes of a run when the workbench itself dies and cannot: a shell in a session of its own
- * that waits at a pipe. The pipe closes when the workbench ends, whatever ended it.
+ * Kills a run's nodes if the workbench dies without cleaning up. A shell in a separate session
+ * reads from a pipe, which closes however the workbench exits.
  *
  * @module
  */
@@ -8,8 +8,9 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { MARK_VARIABLE } from "./process_group.ts";
 
 /**
- * Hears `+ GROUP` and `- GROUP`, and at the end `over`. Who left the groups is known by the mark in its
- * environment; as some may be about to start others, it looks until it has found nobody twice.
+ * Reads the commands `+ GROUP`, `- GROUP` and `over`. On EOF it kills the groups, then finds
+ * escaped processes by their environment marker. Since those may be forking, it rescans until two
+ * consecutive scans are empty.
  */
 const SCRIPT = `
 groups=
@@ -39,35 +40,35 @@ done
 export class Watchdog {
   readonly #shell: ChildProcess;
 
-  /** @param mark What the marks of all its processes begin with. */
+  /** @param mark Marker prefix of the processes to kill. */
   constructor(mark: string) {
     this.#shell = spawn("/bin/sh", ["-c", SCRIPT, "sh", mark], {
       detached: true,
       stdio: ["pipe", "ignore", "ignore"],
     });
-    // Without a shell there is no watchdog; the nodes can be run all the same.
+    // If no shell is available, run without a watchdog.
     this.#shell.on("error", () => {});
     this.#shell.stdin?.on("error", () => {});
     this.#shell.unref();
   }
 
-  /** Another group to kill. */
+  /** Registers a process group for cleanup. */
   watch(group: number): void {
-    this.#say(`+ ${group}`);
+    this.#send(`+ ${group}`);
   }
 
-  /** A group that is gone. */
-  forget(group: number): void {
-    this.#say(`- ${group}`);
+  /** Unregisters a process group that has exited. */
+  unwatch(group: number): void {
+    this.#send(`- ${group}`);
   }
 
-  /** There is nothing to watch any more. */
+  /** Stops the watchdog without killing any processes. */
   stop(): void {
-    this.#say("over");
+    this.#send("over");
     this.#shell.stdin?.end();
   }
 
-  #say(line: string): void {
+  #send(line: string): void {
     this.#shell.stdin?.write(`${line}\n`);
   }
 }

@@ -1,7 +1,6 @@
 /**
- * A run's operations and messages as the page carries them: columns in blocks, each packed with gzip and
- * written in base64. Blocks keep what is unpacked at once small, however long the run was. The browser's
- * side of it is `client/`.
+ * Encodes a run's operations and messages as compressed blocks to embed in the page. Blocks bound
+ * the amount of data that `client/` decodes in one piece.
  *
  * @module
  */
@@ -14,26 +13,32 @@ import { BlockWriter } from "../../ui/web/block_writer.ts";
 import type { RunBlock } from "../../ui/web/client/run.ts";
 import type { OperationRow } from "./client/operation_row.ts";
 
-/** Operations in a block: some megabytes as text. */
+/** Operations per block; a few megabytes of JSON. */
 const BLOCK_ROWS = 20_000;
 
-/** Of a value or a body. Longer ones are whole in history.jsonl and messages.jsonl. */
+/**
+ * Maximum length of an embedded value or body. history.jsonl and messages.jsonl have the full text.
+ */
 export const TEXT_MAX = 4000;
 
-/** Messages block by block. Of each only the number that it has here is kept. */
+/** Streams messages into blocks, retaining only an index per message in memory. */
 export async function* messageBlocks(
   messages: Iterable<MessageEvent> | AsyncIterable<MessageEvent>,
 ): AsyncGenerator<RunBlock> {
   const writer = new BlockWriter();
   for await (const { id, atNs, event, reason, src, dest, body } of messages) {
-    const fate = event === "lost" ? (reason ?? "loss") : event;
-    writer.message(Math.round(atNs / 1000), fate, id, { src, dest, body: () => shortText(body) });
+    const outcome = event === "lost" ? (reason ?? "loss") : event;
+    writer.message(Math.round(atNs / 1000), outcome, id, {
+      src,
+      dest,
+      body: () => shortText(body),
+    });
     if (writer.isFull) yield writer.take();
   }
   if (!writer.isEmpty) yield writer.take();
 }
 
-/** How each node was over time, as a block of its own. */
+/** Encodes node kills, pauses and recoveries as one block. */
 export function conditionBlock(nodes: readonly string[], faults: readonly FaultSpan[]): RunBlock {
   const writer = new BlockWriter();
   const changes = faults
@@ -50,7 +55,7 @@ export function conditionBlock(nodes: readonly string[], faults: readonly FaultS
   return writer.take();
 }
 
-/** Operations block by block. */
+/** Yields the operations as compressed blocks. */
 export function* operationBlocks(
   operations: readonly Operation[],
   history: readonly HistoryEvent[],

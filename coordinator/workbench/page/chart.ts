@@ -1,11 +1,10 @@
 /**
- * Pictures over time as SVG: axes, dots and lines, with the faults above. Colours are the style sheet's,
- * by class.
+ * Renders SVG time charts with fault lanes above the plot. Colors come from CSS classes.
  *
  * @module
  */
 import type { Operation } from "../checkers/history.ts";
-import { drawFaults, faultKeys, faultLanes } from "./fault_lanes.ts";
+import { drawFaults, faultLegend, faultLanes } from "./fault_lanes.ts";
 import type { FaultSpan } from "../record/fault_spans.ts";
 import { type Html, html, markup } from "../../ui/web/html.ts";
 import {
@@ -22,20 +21,20 @@ import {
 } from "./scales.ts";
 import { type SeriesLine, niceStep, windowS } from "./series.ts";
 
-/** Where the plot ends and the words below it do. */
+/** Height of the plot plus the axis labels. */
 const HEIGHT = PLOT_BOTTOM + 36;
 
-/** Dots of different kinds of operations: paths around a point. Beyond that they look alike. */
+/** Marker shapes, one per operation function. Shapes repeat if there are more functions. */
 const MARKS = ["m-2 0h4m-2 -2v4", "m-2 -2h4v4h-4z", "m-2 2h4l-2 -4z", "m-2 -2l4 4m0 -4l-4 4"];
 
-/** One kind needs no shape: a dot is the shortest. */
+/** Marker for charts with a single function, chosen for its short path. */
 const DOT = "m-1.5 0h3";
 
-/** Windows between two points that a line still joins. */
+/** Maximum gap between connected points, in time windows. */
 const GAP = 1.5;
 
-/** The unit of latencies, as they are drawn. */
-export const LOG_MS = "ms, logarithmic; 0 has a row of its own";
+/** Unit label of the latency charts. */
+export const LOG_MS = "ms, log scale; 0 on a separate row";
 
 interface Frame {
   readonly title: string;
@@ -45,26 +44,29 @@ interface Frame {
   readonly y: Scale;
 }
 
-/** Latency of each operation, when it was invoked; logarithmic. What never came is as long as the run. */
+/**
+ * Plots latency against invocation time on a log scale. Incomplete operations are treated as
+ * lasting until the run ends.
+ */
 export function latencyChart(
   operations: readonly Operation[],
   endS: number,
   faults: readonly FaultSpan[],
 ): Html {
   const dots = operations.map(({ f, type, invokedNs, completedNs }) => {
-    // Whole nanoseconds: a rest of rounding would be the least of all latencies.
+    // Round to nanoseconds, or floating-point residue would become the minimum of the log scale.
     const ms = Math.max(0, Math.round(Math.min(completedNs, endS * 1e9) - invokedNs)) / 1e6;
     return { f, type, atS: invokedNs / 1e9, ms };
   });
   const y = logScale(dots.map(({ ms }) => ms));
   const fs = [...new Set(dots.map(({ f }) => f))].sort();
-  // Dots on the same spot are one: a picture has so many spots and no more.
+  // Deduplicate markers by pixel to bound the size of the SVG.
   const groups = new Map<string, { f: string; type: string; spots: Set<string> }>();
   for (const { f, type, atS, ms } of dots) {
     const name = `${f} ${type}`;
     let group = groups.get(name);
     if (group === undefined) groups.set(name, (group = { f, type, spots: new Set() }));
-    group.spots.add(`M${Math.round(xOf(atS, endS))} ${Math.round(y.place(ms))}`);
+    group.spots.add(`M${Math.round(xOf(atS, endS))} ${Math.round(y.toY(ms))}`);
   }
   const markOf = (f: string): string =>
     fs.length === 1 ? DOT : MARKS[fs.indexOf(f) % MARKS.length]!;
@@ -81,11 +83,11 @@ export function latencyChart(
         ${name}
       </li>`,
   );
-  const title = "Latency of each operation";
+  const title = "Operation latency";
   return chart({ title, unit: LOG_MS, endS, faults, y }, marks, keys);
 }
 
-/** Lines over time. */
+/** Plots time series as lines. */
 export function lineChart(
   { title, unit, endS, faults }: Omit<Frame, "y">,
   lines: readonly SeriesLine[],
@@ -95,10 +97,10 @@ export function lineChart(
   const y = log ? logScale(values) : linearScale(values);
   const paths = lines.map(({ name, points }, i) => {
     const path = points.map(({ atS, y: value }, at) => {
-      const place = `${xOf(atS, endS).toFixed(1)} ${y.place(value).toFixed(1)}`;
-      // Where there was nothing to measure there is no line. A point alone is a dot.
-      const goesOn = at > 0 && atS - points[at - 1]!.atS < GAP * windowS(endS);
-      return goesOn ? `L${place}` : `M${place}h0`;
+      const position = `${xOf(atS, endS).toFixed(1)} ${y.toY(value).toFixed(1)}`;
+      // Leave gaps for windows without data. An isolated point is drawn as a dot.
+      const isConnected = at > 0 && atS - points[at - 1]!.atS < GAP * windowS(endS);
+      return isConnected ? `L${position}` : `M${position}h0`;
     });
     return html`<path class="line ${lineClass(name, i)}" d="${path.join("")}"
       ><title>${name}</title></path
@@ -116,7 +118,7 @@ export function lineChart(
   return chart({ title, unit, endS, faults, y }, paths, keys);
 }
 
-/** A rate is coloured by how operations ended, as everything else; other lines by their place. */
+/** Returns the CSS class of a line. Rates are colored by completion type, other series by index. */
 function lineClass(name: string, i: number): string {
   const type = /(?:^| )(ok|fail|info)$/.exec(name)?.[1];
   return type === undefined ? `line-${i % 4}` : `${type} dash-${i % 3}`;
@@ -125,15 +127,15 @@ function lineClass(name: string, i: number): string {
 function chart(frame: Frame, marks: readonly Html[], keys: readonly Html[]): Html {
   const { title, unit, endS, y } = frame;
   const faults = faultLanes(frame.faults, endS);
-  const rows = y.ticks.map(({ value, at: place }) => {
-    const at = place.toFixed(1);
+  const rows = y.ticks.map(({ value, at: position }) => {
+    const at = position.toFixed(1);
     return html`<path class="grid" d="M${LEFT} ${at}H${WIDTH - RIGHT}" /><text
         class="tick"
         x="${LEFT - 6}"
         y="${at}"
         dy="4"
         text-anchor="end"
-        >${plain(value)}</text
+        >${formatTick(value)}</text
       >`;
   });
   const step = niceStep(Math.max(endS, 0.001) / 10);
@@ -144,7 +146,7 @@ function chart(frame: Frame, marks: readonly Html[], keys: readonly Html[]): Htm
         x="${at}"
         y="${PLOT_BOTTOM + 16}"
         text-anchor="middle"
-        >${plain(value)}</text
+        >${formatTick(value)}</text
       >`;
   });
   return html`<figure>
@@ -164,14 +166,14 @@ function chart(frame: Frame, marks: readonly Html[], keys: readonly Html[]): Htm
       </text>
     </svg>
     <ul class="legend">
-      ${keys}${faultKeys(faults)}
+      ${keys}${faultLegend(faults)}
     </ul>
   </figure>`;
 }
 
-function plain(value: number): string {
+function formatTick(value: number): string {
   return String(Number(value.toPrecision(6)));
 }
 
-/** Nothing to draw. */
-export const NO_CHART: Html = markup("<p>No operation was performed.</p>");
+/** Placeholder for runs without operations. */
+export const NO_CHART: Html = markup("<p>No operations were performed.</p>");

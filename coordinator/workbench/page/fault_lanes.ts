@@ -1,6 +1,6 @@
 /**
- * Faults above a picture over time: each kind has a lane of its own, and more rows where bands or their
- * names would cover each other. In the plot itself they are faint shades.
+ * Draws faults above a time chart and as light shading in the plot. Each fault kind has one lane,
+ * with extra rows where bands or labels would overlap.
  *
  * @module
  */
@@ -11,24 +11,26 @@ import { LEFT, PLOT_BOTTOM, TOP, WIDTH, xOf } from "./scales.ts";
 
 const ROW = 15;
 const BAND = 11;
-/** Above all lanes, for the outline of the first. */
+/** Top margin, so that the outline of the first lane is not clipped. */
 const MARGIN = 2;
 
-/** How wide a letter of a fault's name is, about. */
+/** Approximate width of a label character. */
 const LETTER = 6;
 
-/** Letters of a name; the whole is in the band's tip and in the table of faults. */
+/** Maximum label length. The tooltip and the fault table have the full text. */
 const NAME_MAX = 24;
 
-/** Rows for names that would cover each other, in each lane. Further names are left to the tips. */
+/**
+ * Maximum rows per lane for avoiding label overlap. Labels that do not fit appear only as tooltips.
+ */
 const ROWS_MAX = 4;
 
-/** A fault's place in the lanes. Nodes that were down from and to the same moments are one band. */
+/** Position of a fault in the lanes. Nodes that were down for the same interval share a band. */
 export interface Band {
   readonly span: FaultSpan;
-  /** Counted from the top, over all lanes. */
+  /** Row index from the top, across all lanes. */
   readonly row: number;
-  /** Empty where there is no room for it. */
+  /** Label, or the empty string if it does not fit. */
   readonly name: string;
   readonly nameX: number;
 }
@@ -36,7 +38,7 @@ export interface Band {
 export interface FaultLanes {
   readonly bands: readonly Band[];
   readonly lanes: readonly { readonly kind: FaultSpan["kind"]; readonly row: number }[];
-  /** All of them together. */
+  /** Total height of all lanes. */
   readonly height: number;
 }
 
@@ -45,7 +47,7 @@ export function faultLanes(faults: readonly FaultSpan[], endS: number): FaultLan
   const lanes: { kind: FaultSpan["kind"]; row: number }[] = [];
   let top = 0;
   for (const kind of ["cut", "kill", "pause"] as const) {
-    const spans = merged(faults.filter((fault) => fault.kind === kind));
+    const spans = mergeSpans(faults.filter((fault) => fault.kind === kind));
     if (spans.length === 0) continue;
     const bandsEnd: number[] = [];
     const namesEnd: number[] = [];
@@ -55,7 +57,7 @@ export function faultLanes(faults: readonly FaultSpan[], endS: number): FaultLan
       const short = shortName(span);
       const nameX = nameXOf(from, to, short);
       const named = firstFree(namesEnd, Math.min(from, nameX), ROWS_MAX);
-      // A band is always drawn where no other is, however many rows that takes.
+      // Bands must never overlap, so the row limit does not apply to them.
       const row = named ?? firstFree(bandsEnd, from, Infinity)!;
       bandsEnd[row] = to;
       const nameEnd = named === undefined ? to : nameX + widthOf(short);
@@ -68,12 +70,16 @@ export function faultLanes(faults: readonly FaultSpan[], endS: number): FaultLan
   return { bands, lanes, height: top === 0 ? 0 : top * ROW + MARGIN };
 }
 
-/** To be drawn before the plot's own marks. */
+/**
+ * Renders the lanes and shading. Insert the result before the data so that it appears behind it.
+ */
 export function drawFaults({ bands, lanes, height }: FaultLanes, endS: number): Html[] {
   const yOf = (row: number): number => row * ROW + MARGIN - height;
   const names = lanes.map(
     ({ kind, row }) =>
-      html`<text class="tick" x="${LEFT - 6}" y="${yOf(row) + 9}" text-anchor="end">${kind}</text>`,
+      html`<text class="tick" x="${LEFT - 6}" y="${yOf(row) + 9}" text-anchor="end"
+        >${faultLabel(kind)}</text
+      >`,
   );
   const placed = bands.map(({ span, row }) => {
     const x = xOf(span.fromNs / 1e9, endS);
@@ -96,7 +102,7 @@ export function drawFaults({ bands, lanes, height }: FaultLanes, endS: number): 
         ><title>${what} (${secondsOf(fromNs)} to ${secondsOf(toNs)})</title></rect
       >`,
   );
-  // Over all bands, as a name may be longer than its own.
+  // Draw labels last, because a label may extend beyond its band.
   const labels = bands
     .filter(({ name }) => name !== "")
     .map(
@@ -106,20 +112,20 @@ export function drawFaults({ bands, lanes, height }: FaultLanes, endS: number): 
   return [...names, ...shades, ...rects, ...labels];
 }
 
-/** What the colours mean, and how often each fault struck. */
-export function faultKeys({ bands, lanes }: FaultLanes): Html[] {
+/** Renders a legend entry with a count for each fault kind. */
+export function faultLegend({ bands, lanes }: FaultLanes): Html[] {
   return lanes.map(({ kind }) => {
     const count = bands.filter(({ span }) => span.kind === kind).length;
     return html`<li>
       <svg class="key" viewBox="0 0 10 10" aria-hidden="true">
         <rect class="swatch ${kind}" x="0.5" y="0.5" width="9" height="9" />
       </svg>
-      ${kind}: ${count}
+      ${faultLabel(kind)}: ${count}
     </li>`;
   });
 }
 
-function merged(spans: readonly FaultSpan[]): FaultSpan[] {
+function mergeSpans(spans: readonly FaultSpan[]): FaultSpan[] {
   const byTime = new Map<string, FaultSpan>();
   for (const span of spans) {
     const key = `${span.fromNs} ${span.toNs} ${span.what}`;
@@ -129,13 +135,16 @@ function merged(spans: readonly FaultSpan[]): FaultSpan[] {
   return [...byTime.values()];
 }
 
-/** The nodes, or how the network was cut: what stands before the colon. */
+/** Returns a band's label: the affected nodes, or the partition description up to the colon. */
 function shortName({ nodes, what }: FaultSpan): string {
   const name = nodes.length > 0 ? nodes.join(" ") : what.replace(/:.*/s, "");
   return name.length <= NAME_MAX ? name : `${name.slice(0, NAME_MAX - 1)}…`;
 }
 
-/** In its band, or behind one that is too narrow; before the picture's end in any case. */
+/**
+ * Positions a label inside its band, or after it if the band is too narrow, within the chart
+ * bounds.
+ */
 function nameXOf(from: number, to: number, name: string): number {
   const x = widthOf(name) <= to - from ? from : to;
   return Math.min(x, WIDTH - widthOf(name)) + 3;
@@ -145,9 +154,17 @@ function widthOf(name: string): number {
   return (name.length + 1) * LETTER;
 }
 
-/** The first row that is free from `x` on; a new one while there are fewer than `most`. */
-function firstFree(ends: readonly number[], x: number, most: number): number | undefined {
+/**
+ * Returns the first row that is free from `x` onward, or a new row if there are fewer than
+ * `rowsMax`.
+ */
+function firstFree(ends: readonly number[], x: number, rowsMax: number): number | undefined {
   const free = ends.findIndex((end) => end <= x);
   if (free >= 0) return free;
-  return ends.length < most ? ends.length : undefined;
+  return ends.length < rowsMax ? ends.length : undefined;
+}
+
+/** Returns the display name of a fault kind. */
+export function faultLabel(kind: FaultSpan["kind"]): string {
+  return kind === "cut" ? "partition" : kind;
 }

@@ -1,5 +1,5 @@
 /**
- * A plan as the flags of `hearsay test`.
+ * Converts a test plan to a `hearsay test` command line.
  *
  * @module
  */
@@ -7,19 +7,20 @@ import { stringifyJson } from "../../../robots/engine/json.ts";
 import { shellQuote } from "../../ui/terminal/printable.ts";
 import { DEFAULT_PLAN, type TestPlan } from "../plan.ts";
 
-/** A flag, its value, and the value that goes without saying. */
-type Pair = readonly [flag: string, value: Value, otherwise?: Value];
+/** A flag, its value and its default. */
+type FlagValue = readonly [flag: string, value: Value, defaultValue?: Value];
 
 type Value = string | number | undefined;
 
 /**
- * The command that repeats a test, without defaults. The plan does not know the program.
+ * Returns the command that reproduces a test, omitting flags that have their default value.
  *
- * @param program How it was given: `--bin ./node` or `--module ./node.ts`, its path {@linkcode shellQuote}.
+ * @param program Shell-quoted program flag, such as `--bin ./node` or `--module ./node.ts`, which
+ *   the plan does not record.
  */
 export function commandOf(plan: TestPlan, program = "--bin PROGRAM"): string {
   const { latency, nemesis } = plan;
-  const pairs: readonly Pair[] = [
+  const pairs: readonly FlagValue[] = [
     ["--time-limit", plan.timeLimitMs / 1000],
     ["--rate", plan.rate, DEFAULT_PLAN.rate],
     ["--concurrency", plan.concurrency],
@@ -43,7 +44,7 @@ export function commandOf(plan: TestPlan, program = "--bin PROGRAM"): string {
     ["--seed", plan.seed],
   ];
   const flags = pairs
-    .filter(([, value, otherwise]) => value !== undefined && value !== otherwise)
+    .filter(([, value, defaultValue]) => value !== undefined && value !== defaultValue)
     .map(([flag, value]) => `${flag} ${shellQuote(String(value))}`);
   const strict = plan.judgement === "strict" ? ["--strict"] : [];
   const args = plan.args.length === 0 ? [] : ["--", ...plan.args.map(shellQuote)];
@@ -52,6 +53,8 @@ export function commandOf(plan: TestPlan, program = "--bin PROGRAM"): string {
 }
 
 function nodesOf({ nodes }: TestPlan): string {
-  const counted = nodes.every((name, i) => name === `n${i}`);
-  return counted ? `--node-count ${nodes.length}` : `--nodes ${shellQuote(nodes.join(","))}`;
+  const hasDefaultNames = nodes.every((name, i) => name === `n${i}`);
+  return hasDefaultNames
+    ? `--node-count ${nodes.length}`
+    : `--nodes ${shellQuote(nodes.join(","))}`;
 }

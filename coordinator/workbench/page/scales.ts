@@ -1,6 +1,6 @@
 /**
- * Where values stand in a picture: the size of its plot, and axes upwards. What is drawn above the plot,
- * such as the lanes of faults, lies at negative heights.
+ * Chart dimensions and axis scales. Elements above the plot, such as fault lanes, have negative y
+ * coordinates.
  *
  * @module
  */
@@ -10,42 +10,42 @@ export const WIDTH = 960;
 export const LEFT = 64;
 export const RIGHT = 12;
 export const TOP = 8;
-/** Where the plot ends. */
+/** Y coordinate of the bottom of the plot. */
 export const PLOT_BOTTOM = 228;
 
-/** Zero has no place on a logarithmic axis: it has a row of its own below, this far from the lowest power. */
+/** Height of the separate row for zero, which a log scale cannot represent. */
 const ZERO_ROW = 26;
 
-/** With so few powers of ten, 2 and 5 times each are written, too. */
+/** Axes that span at most this many powers of ten also get ticks at 2 and 5 times each power. */
 const DECADES_FEW = 2;
 
 export interface Tick {
   readonly value: number;
-  /** In the plot's own units, downwards. */
+  /** Y coordinate in SVG units. */
   readonly at: number;
 }
 
 export interface Scale {
-  readonly place: (value: number) => number;
+  readonly toY: (value: number) => number;
   readonly ticks: readonly Tick[];
 }
 
-/** Seconds since the start, to the right. */
+/** Converts seconds since the start of the run to an x coordinate. */
 export function xOf(atS: number, endS: number): number {
   return LEFT + (atS / Math.max(endS, 1e-9)) * (WIDTH - LEFT - RIGHT);
 }
 
-/** From 0 to the largest value or a little more. */
+/** Creates a linear scale from 0 to the largest value, rounded up to a tick. */
 export function linearScale(values: readonly number[]): Scale {
   const step = niceStep(Math.max(largest(values), 1e-3) / 5);
   const top = Math.ceil(Math.max(largest(values), 1e-3) / step) * step;
-  const place = (value: number): number => PLOT_BOTTOM - (value / top) * (PLOT_BOTTOM - TOP);
-  return { place, ticks: ticksAt(range(0, top, step), place) };
+  const toY = (value: number): number => PLOT_BOTTOM - (value / top) * (PLOT_BOTTOM - TOP);
+  return { toY, ticks: ticksAt(range(0, top, step), toY) };
 }
 
 /**
- * From one power of ten to another, as far as there are values. Zeros have a row of their own; without
- * zeros there is none.
+ * Creates a log scale between the powers of ten that enclose the values. Adds a separate row if any
+ * value is zero.
  */
 export function logScale(values: readonly number[]): Scale {
   const positive = values.filter((value) => value > 0);
@@ -54,7 +54,7 @@ export function logScale(values: readonly number[]): Scale {
   const low = positive.length === 0 ? 0 : Math.floor(Math.log10(smallest(positive)));
   const high =
     positive.length === 0 ? 1 : Math.max(low + 1, Math.ceil(Math.log10(largest(positive))));
-  const place = (value: number): number =>
+  const toY = (value: number): number =>
     value > 0
       ? bottom - ((Math.log10(value) - low) / (high - low)) * (bottom - TOP)
       : PLOT_BOTTOM - ZERO_ROW / 3;
@@ -65,9 +65,9 @@ export function logScale(values: readonly number[]): Scale {
       : powers.flatMap((power) =>
           [1, 2, 5].map((factor) => factor * power).filter((value) => value <= 10 ** high),
         );
-  // Zeros alone need no powers of ten.
-  const shown = hasZeros && positive.length === 0 ? [] : steps;
-  return { place, ticks: ticksAt(hasZeros ? [0, ...shown] : shown, place) };
+  // Omit the logarithmic ticks if all values are zero.
+  const tickValues = hasZeros && positive.length === 0 ? [] : steps;
+  return { toY, ticks: ticksAt(hasZeros ? [0, ...tickValues] : tickValues, toY) };
 }
 
 export function range(from: number, to: number, step: number): number[] {
@@ -75,15 +75,15 @@ export function range(from: number, to: number, step: number): number[] {
   return Array.from({ length: count + 1 }, (_, i) => from + i * step);
 }
 
-function ticksAt(values: readonly number[], place: (value: number) => number): Tick[] {
-  return values.map((value) => ({ value, at: place(value) }));
+function ticksAt(values: readonly number[], toY: (value: number) => number): Tick[] {
+  return values.map((value) => ({ value, at: toY(value) }));
 }
 
-// Math.max takes its values as arguments, and there may be a million.
+// Avoids `Math.max(...values)`, which overflows the stack on large arrays.
 function largest(values: readonly number[]): number {
-  return values.reduce((most, value) => Math.max(most, value), 0);
+  return values.reduce((max, value) => Math.max(max, value), 0);
 }
 
 function smallest(values: readonly number[]): number {
-  return values.reduce((least, value) => Math.min(least, value), Infinity);
+  return values.reduce((min, value) => Math.min(min, value), Infinity);
 }

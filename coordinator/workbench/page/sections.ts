@@ -1,32 +1,33 @@
 /**
- * What the page says in words and tables; it can be read without its script.
+ * Renders the text and tables of the results page, which are readable without JavaScript.
  *
  * @module
  */
 import { stringifyJson } from "../../../robots/engine/json.ts";
 import type { Json, Operation, Verdict } from "../checkers/history.ts";
 import type { NetCounts, TestOutcome } from "../record/record.ts";
-import { complaintsList } from "./complaints.ts";
+import { renderAnomalies } from "./anomaly_list.ts";
 import type { FaultSpan } from "../record/fault_spans.ts";
 import { type Html, html } from "../../ui/web/html.ts";
 import { secondsOf } from "../clock/clock.ts";
-import { type FStats, SHOWN } from "./series.ts";
+import { type FStats, DISPLAYED_QUANTILES } from "./series.ts";
+import { faultLabel } from "./fault_lanes.ts";
 
-/** Of a long list; all are in results.json. */
+/** Maximum rows per list. results.json has the full lists. */
 const ROWS_MAX = 200;
 
-export function verdictInWords(valid: Verdict): string {
-  if (valid === "unknown") return "Unknown: nothing forbidden was seen, but not enough to say more";
-  return valid ? "Valid: everything looks good" : "Invalid: something is wrong";
+export function describeVerdict(valid: Verdict): string {
+  if (valid === "unknown") return "Unknown: no violations found, but the result is inconclusive";
+  return valid ? "Valid: all checks passed" : "Invalid: at least one check failed";
 }
 
-/** The verdict, what is wrong, and the report. */
-export function verdictSection({ valid, complaints, record }: TestOutcome, report: string): Html {
+/** Renders the verdict, the anomalies and the text report. */
+export function verdictSection({ valid, problems, record }: TestOutcome, report: string): Html {
   const title = valid === true ? "ok" : valid === false ? "fail" : "info";
   return html`<section aria-labelledby="verdict">
-    <h2 id="verdict" class="verdict ${title}">${verdictInWords(valid)}</h2>
-    ${record.broken !== undefined && html`<p>It ended before its time: ${record.broken}</p>`}
-    ${complaintsList(complaints, record)}
+    <h2 id="verdict" class="verdict ${title}">${describeVerdict(valid)}</h2>
+    ${record.abortReason !== undefined && html`<p>The test ended early: ${record.abortReason}</p>`}
+    ${renderAnomalies(problems, record)}
     ${
       report !== "" &&
       html`<h3>What happened</h3>
@@ -36,14 +37,14 @@ export function verdictSection({ valid, complaints, record }: TestOutcome, repor
 }
 
 export function faultsTable(faults: readonly FaultSpan[]): Html {
-  if (faults.length === 0) return html`<p>No faults struck.</p>`;
+  if (faults.length === 0) return html`<p>No faults were injected.</p>`;
   return table(
     "Faults",
-    ["from", "to", "fault", "what"],
+    ["from", "to", "fault", "description"],
     faults.map(({ fromNs, toNs, kind, nodes, what }) => [
       secondsOf(fromNs),
       secondsOf(toNs),
-      [kind, ...nodes].join(" "),
+      [faultLabel(kind), ...nodes].join(" "),
       what,
     ]),
   );
@@ -51,19 +52,19 @@ export function faultsTable(faults: readonly FaultSpan[]): Html {
 
 export function operationsTable(stats: readonly FStats[]): Html {
   return table(
-    "Operations by what was asked; latencies of those that succeeded, in ms",
-    ["f", "ok", "fail", "info", ...SHOWN.map((q) => `p${Number(q) * 100}`)],
+    "Operations by function, with latencies of successful operations in ms",
+    ["f", "ok", "fail", "info", ...DISPLAYED_QUANTILES.map((q) => `p${Number(q) * 100}`)],
     stats.map(({ f, counts, quantilesMs }) => [
       f,
       counts.ok,
       counts.fail,
       counts.info,
-      ...SHOWN.map((q) => quantilesMs?.[q].toFixed(3) ?? ""),
+      ...DISPLAYED_QUANTILES.map((q) => quantilesMs?.[q].toFixed(3) ?? ""),
     ]),
   );
 }
 
-/** As Maelstrom counts: operations are all invocations. */
+/** Renders message counts. As in Maelstrom, every invocation counts as an operation. */
 export function netTable({ net }: TestOutcome, operations: readonly Operation[]): Html {
   const row = (
     name: string,
@@ -79,72 +80,72 @@ export function netTable({ net }: TestOutcome, operations: readonly Operation[])
   );
 }
 
-/** What was expected besides a valid run, and what came. */
+/** Renders the `--expect` bounds and the measured values. */
 export function expectationsTable({ expectations }: TestOutcome): Html | false {
   if (expectations.length === 0) return false;
   const rows = expectations.map(({ expectation: { metric, comparison, bound }, met, actual }) => [
     `${metric}${comparison}${bound}`,
-    actual ?? "no such figure",
+    actual ?? "metric not available",
     met ? "met" : "not met",
   ]);
-  return table("Expectations", ["expected", "got", ""], rows);
+  return table("Expectations", ["expected", "actual", ""], rows);
 }
 
-/** Crashes, bad output, bad answers: where there were any. */
-export function troubleSections({ record }: TestOutcome): Html[] {
-  const { crashes, badOutput, badAnswers } = record;
+/** Renders a section each for crashes, invalid output and invalid responses, if any occurred. */
+export function nodeErrorSections({ record }: TestOutcome): Html[] {
+  const { crashes, badOutput, badResponses } = record;
   const crashed = crashes.slice(0, ROWS_MAX).map(
     ({ node, atNs, how, lastLines }) =>
       html`<h3>${node} at ${secondsOf(atNs)}: ${how}</h3>
-        <pre>${lastLines.join("\n") || "It wrote nothing on stderr."}</pre>`,
+        <pre>${lastLines.join("\n") || "No output on stderr."}</pre>`,
   );
   const outputs = badOutput
     .slice(0, ROWS_MAX)
     .map(({ node, atNs, line, text, reason }) => [node, secondsOf(atNs), line, reason, text]);
-  const answers = badAnswers
+  const responses = badResponses
     .slice(0, ROWS_MAX)
-    .map(({ node, atNs, event, request, answer, reason }) => [
+    .map(({ node, atNs, event, request, response, reason }) => [
       node,
       secondsOf(atNs),
       event,
       reason,
-      short(request),
-      short(answer),
+      truncateJson(request),
+      truncateJson(response),
     ]);
   return [
     crashes.length > 0 &&
       html`<section>
         <h2>Crashes</h2>
-        ${crashed}${more(crashes.length)}
+        ${crashed}${overflowNote(crashes.length)}
       </section>`,
     badOutput.length > 0 &&
       html`<section>
-        <h2>Output that is no message</h2>
-        ${table("Bad output", ["node", "time", "line", "reason", "begins with"], outputs)}${more(badOutput.length)}
+        <h2>Invalid output</h2>
+        ${table("Lines that are not valid messages", ["node", "time", "line", "reason", "excerpt"], outputs)}${overflowNote(badOutput.length)}
       </section>`,
-    badAnswers.length > 0 &&
+    badResponses.length > 0 &&
       html`<section>
-        <h2>Answers that no client can use</h2>
-        ${table("Bad answers", ["node", "time", "event", "reason", "request", "answer"], answers)}${more(badAnswers.length)}
+        <h2>Invalid responses</h2>
+        ${table("Responses that violate the protocol", ["node", "time", "event", "reason", "request", "response"], responses)}${overflowNote(badResponses.length)}
       </section>`,
   ].filter((each) => each !== false);
 }
 
 export function resultsSection({ results, record }: TestOutcome, command: string): Html {
   const files = ["results.json", "history.jsonl", "messages.jsonl", "plan.json"];
-  return html`<section aria-labelledby="again">
-    <h2 id="again">The plan, and how to repeat it</h2>
+  return html`<section aria-labelledby="reproduce">
+    <h2 id="reproduce">Reproduce this test</h2>
     <pre>${command}</pre>
     <details>
-      <summary>The plan</summary>
+      <summary>Test plan</summary>
       <pre>${stringifyJson(record.plan, 2)}</pre>
     </details>
     <details>
       <summary>Results</summary>
-      <pre>${short(results, 100_000, 2)}</pre>
+      <pre>${truncateJson(results, 100_000, 2)}</pre>
     </details>
     <p>
-      Beside this page: ${files.map((name) => html`<a href="${name}">${name}</a> `)}and
+      Raw data: ${files.map((name) => html`<a href="${name}">${name}</a> `)}and
       <a href="node-logs/">node-logs</a>.
     </p>
   </section>`;
@@ -152,10 +153,10 @@ export function resultsSection({ results, record }: TestOutcome, command: string
 
 function table(
   caption: string,
-  heads: readonly string[],
+  headers: readonly string[],
   rows: readonly (readonly (string | number)[])[],
 ): Html {
-  const head = heads.map((text) => html`<th scope="col">${text}</th>`);
+  const head = headers.map((text) => html`<th scope="col">${text}</th>`);
   const body = rows.map(
     (cells) =>
       html`<tr>
@@ -179,11 +180,11 @@ function table(
   </div>`;
 }
 
-function more(count: number): Html | false {
+function overflowNote(count: number): Html | false {
   return count > ROWS_MAX && html`<p>And ${count - ROWS_MAX} more in results.json.</p>`;
 }
 
-function short(value: Json, max = 500, indent = 0): string {
+function truncateJson(value: Json, max = 500, indent = 0): string {
   const text = stringifyJson(value, indent);
   return text.length <= max ? text : `${text.slice(0, max)}… (${text.length} characters)`;
 }

@@ -1,34 +1,40 @@
 /**
- * How operations went over time: rates and quantiles of latency in windows of equal length.
+ * Computes throughput and latency quantiles over fixed time windows.
  *
  * @module
  */
 import type { Completion, Operation } from "../checkers/history.ts";
 import { type Quantiles, quantiles } from "../checkers/latency.ts";
 
-/** Windows in one picture: enough to see a fault of a few seconds, wide enough to hold some operations. */
+/**
+ * Target number of windows per chart: enough to resolve a fault of a few seconds, with several
+ * operations per window.
+ */
 const WINDOWS = 60;
 
-/** Those that are shown. */
-export const SHOWN = ["0.5", "0.95", "0.99", "1"] as const;
+/** Quantiles shown in charts and tables. */
+export const DISPLAYED_QUANTILES = ["0.5", "0.95", "0.99", "1"] as const;
 
-/** A line: `at` is the middle of a window, seconds since the start. */
+/** A time series. `atS` is the midpoint of a window, in seconds since the start of the run. */
 export interface SeriesLine {
   readonly name: string;
   readonly points: readonly { readonly atS: number; readonly y: number }[];
 }
 
-/** The smallest of 1, 2 or 5 times a power of ten that is not below `least`. */
-export function niceStep(least: number): number {
-  const power = 10 ** Math.floor(Math.log10(least));
-  return [1, 2, 5, 10].map((factor) => factor * power).find((step) => step >= least * 0.999999)!;
+/** Rounds `min` up to 1, 2 or 5 times a power of ten. */
+export function niceStep(min: number): number {
+  const power = 10 ** Math.floor(Math.log10(min));
+  return [1, 2, 5, 10].map((factor) => factor * power).find((step) => step >= min * 0.999999)!;
 }
 
 export function windowS(endS: number): number {
   return niceStep(Math.max(endS, 0.001) / WINDOWS);
 }
 
-/** Completions a second, one line for each kind of operation and how it ended: `read ok`. */
+/**
+ * Returns completions per second, with one series per function and completion type, such as
+ * `read ok`.
+ */
 export function rates(operations: readonly Operation[], endS: number): SeriesLine[] {
   const width = windowS(endS);
   const windows = Math.max(1, Math.ceil(endS / width));
@@ -47,7 +53,7 @@ export function rates(operations: readonly Operation[], endS: number): SeriesLin
   }));
 }
 
-/** Latencies in ms of what succeeded, one line for each of {@linkcode SHOWN}. */
+/** Returns the latency of successful operations in ms, with one series per quantile. */
 export function latencyQuantiles(operations: readonly Operation[], endS: number): SeriesLine[] {
   const width = windowS(endS);
   const windows = new Map<number, number[]>();
@@ -63,13 +69,13 @@ export function latencyQuantiles(operations: readonly Operation[], endS: number)
     atS: Math.min(endS, (at + 0.5) * width),
     values: quantiles(latencies)!,
   }));
-  return SHOWN.map((name) => ({
+  return DISPLAYED_QUANTILES.map((name) => ({
     name,
     points: points.map(({ atS, values }) => ({ atS, y: values[name] })),
   }));
 }
 
-/** What became of the operations of one kind. Quantiles are of those that succeeded. */
+/** Statistics for one operation function. Quantiles cover only successful operations. */
 export interface FStats {
   readonly f: string;
   readonly counts: Readonly<Record<Completion, number>>;

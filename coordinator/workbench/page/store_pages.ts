@@ -1,5 +1,5 @@
 /**
- * The pages of `hearsay serve` around results.html: all runs, and the files of one.
+ * Renders the run index, directory listings and error pages of `hearsay serve`.
  *
  * @module
  */
@@ -10,7 +10,7 @@ import type { RunSummary } from "../store.ts";
 import { type Html, html, markup, styleElement } from "../../ui/web/html.ts";
 import { STYLE as SHARED_STYLE } from "../../ui/web/page.ts";
 
-/** Rows that a browser lays out at once; filters find the others. */
+/** Maximum number of listed runs, to keep page layout fast. Use the filters to find other runs. */
 const ROWS_MAX = 1000;
 
 export const VERDICTS = ["valid", "invalid", "unknown", "unfinished"] as const;
@@ -20,7 +20,7 @@ export interface Filter {
   readonly verdict: string | undefined;
 }
 
-/** The style that all pages share; the server names it in its policy. */
+/** Style sheet of these pages. The server includes its hash in the Content Security Policy. */
 export const STYLE: string =
   SHARED_STYLE + readFileSync(join(import.meta.dirname, "style.css"), "utf8");
 
@@ -29,16 +29,16 @@ export function verdictName({ verdict }: RunSummary): (typeof VERDICTS)[number] 
   return verdict === false ? "invalid" : verdict;
 }
 
-/** All runs that pass the filter, in the order given. */
+/** Renders the runs that match the filter, in the given order. */
 export function runsPage(runs: readonly RunSummary[], { workload, verdict }: Filter): string {
-  const wanted = runs.filter(
+  const matching = runs.filter(
     (run) =>
       (workload === undefined || run.workload === workload) &&
       (verdict === undefined || verdictName(run) === verdict),
   );
-  const heads = ["verdict", "workload", "began", "seed", "nodes", "rate", "duration"];
-  const rows = wanted.slice(0, ROWS_MAX).map(rowOf);
-  const left = wanted.length - rows.length;
+  const headers = ["verdict", "workload", "started", "seed", "nodes", "rate", "duration"];
+  const rows = matching.slice(0, ROWS_MAX).map(rowOf);
+  const omitted = matching.length - rows.length;
   return page(
     "Runs",
     html`<form class="filters" method="get" action="/">
@@ -49,11 +49,11 @@ export function runsPage(runs: readonly RunSummary[], { workload, verdict }: Fil
       <div class="wide">
         <table>
           <caption>
-            ${wanted.length} of ${runs.length} runs, newest first
+            ${matching.length} of ${runs.length} runs, newest first
           </caption>
           <thead>
             <tr>
-              ${[...heads, "msgs/op", "files"].map((text) => html`<th scope="col">${text}</th>`)}
+              ${[...headers, "msgs/op", "files"].map((text) => html`<th scope="col">${text}</th>`)}
             </tr>
           </thead>
           <tbody>
@@ -61,11 +61,11 @@ export function runsPage(runs: readonly RunSummary[], { workload, verdict }: Fil
           </tbody>
         </table>
       </div>
-      ${left > 0 && html`<p>And ${left} more: choose a filter.</p>`}`,
+      ${omitted > 0 && html`<p>${omitted} more not shown. Use the filters to narrow the list.</p>`}`,
   );
 }
 
-/** The files of a folder; names of folders end in `/`. */
+/** Renders a directory listing. Subdirectory names must end in `/`. */
 export function directoryPage(path: readonly string[], names: readonly string[]): string {
   return page(
     path.join(" / "),
@@ -76,9 +76,9 @@ export function directoryPage(path: readonly string[], names: readonly string[])
   );
 }
 
-/** What went wrong, in one line. */
-export function errorPage(what: string): string {
-  return page(what, html`<p><a href="/">All runs</a></p>`);
+/** Renders an error page with a one-line message. */
+export function errorPage(message: string): string {
+  return page(message, html`<p><a href="/">All runs</a></p>`);
 }
 
 const CLASSES = { valid: "pass", invalid: "failed", unknown: "open", unfinished: "open" } as const;
@@ -121,7 +121,7 @@ function select(name: string, values: readonly string[], chosen: string | undefi
 }
 
 function hrefOf(path: readonly string[]): string {
-  // A folder's name comes with its slash.
+  // Keep the trailing slash of a directory name unescaped.
   return `/${path.map((part) => encodeURIComponent(part).replace(/%2F$/, "/")).join("/")}`;
 }
 

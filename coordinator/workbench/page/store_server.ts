@@ -1,5 +1,5 @@
 /**
- * Shows a store in the browser: reads and nothing else, and nothing outside of the store.
+ * Read-only HTTP server for a result store. Never serves files outside the store.
  *
  * @module
  */
@@ -13,72 +13,85 @@ import { type PageServer, servePages } from "../../ui/web/http_server.ts";
 import { hash } from "../../ui/web/page.ts";
 import { errorPage, directoryPage, runsPage, STYLE, VERDICTS, verdictName } from "./store_pages.ts";
 import { listRuns, type RunSummary } from "../store.ts";
+import { formatMetric, METRICS_CONTENT_TYPE } from "../../ui/web/prometheus.ts";
 
-/** Everything that is not named here is shown as text: a node's log must not become a page. */
+/**
+ * Content types by extension. Other files are served as plain text, so that node logs cannot be
+ * interpreted as HTML.
+ */
 const TYPES: Readonly<Record<string, string>> = { ".json": "application/json; charset=utf-8" };
 
 const TEXT = "text/plain; charset=utf-8";
 const HTML = "text/html; charset=utf-8";
 
-const CLOSED = "default-src 'none'; base-uri 'none'; frame-ancestors 'none'";
-/** Our own pages have a style and a form, and no script. */
-const OWN_PAGES = `${CLOSED}; form-action 'self'; style-src '${hash(STYLE)}'`;
-/** results.html names its script by its hash itself; here it is kept away from all others. */
-const RESULTS = `${CLOSED}; form-action 'none'; script-src 'unsafe-inline'; style-src 'unsafe-inline'; sandbox allow-scripts`;
-const FILES = `${CLOSED}; form-action 'none'; sandbox`;
+const BASE_POLICY = "default-src 'none'; base-uri 'none'; frame-ancestors 'none'";
+/** Policy for index pages: allows their style sheet and filter form, but no scripts. */
+const INDEX_POLICY = `${BASE_POLICY}; form-action 'self'; style-src '${hash(STYLE)}'`;
+/**
+ * results.html restricts scripts by hash in its own policy. This policy sandboxes it from the other
+ * pages.
+ */
+const RESULTS_POLICY = `${BASE_POLICY}; form-action 'none'; script-src 'unsafe-inline'; style-src 'unsafe-inline'; sandbox allow-scripts`;
+const FILE_POLICY = `${BASE_POLICY}; form-action 'none'; sandbox`;
 
-/** @throws UserError when the store is not there, or the port is not to be had. */
+/**
+ * Serves the store in `dir`.
+ *
+ * @throws UserError if the directory does not exist or the address cannot be bound.
+ */
 export async function serveStore(dir: string, port: number, host: string): Promise<PageServer> {
   const root = await realpath(dir).catch(() => {
-    throw new UserError(`cannot serve the store because it must be a folder: got ${dir}`);
+    throw new UserError(`cannot serve the store: directory not found: ${dir}`);
   });
-  return servePages((request, response) => answer(root, request, response), port, host);
+  return servePages((request, response) => handleRequest(root, request, response), port, host);
 }
 
-async function answer(
+async function handleRequest(
   root: string,
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
   if (request.method !== "GET" && request.method !== "HEAD") {
     response.setHeader("Allow", "GET, HEAD");
-    return say(request, response, 405, errorPage("Only GET and HEAD are answered"));
+    return sendHtml(request, response, 405, errorPage("Method not allowed"));
   }
-  const place = placeOf(request.url ?? "/");
-  if (place === undefined) return say(request, response, 400, errorPage("This is no address"));
-  const { path, query } = place;
+  const target = parseTarget(request.url ?? "/");
+  if (target === undefined) return sendHtml(request, response, 400, errorPage("Invalid URL"));
+  const { path, query } = target;
   if (path.length === 0) {
     const filter = {
       workload: query.get("workload") || undefined,
       verdict: query.get("verdict") || undefined,
     };
-    return say(request, response, 200, runsPage(await listRuns(root), filter));
+    return sendHtml(request, response, 200, runsPage(await listRuns(root), filter));
   }
   if (path.length === 1 && path[0] === "metrics") {
-    response.setHeader("Content-Type", "text/plain; version=0.0.4; charset=utf-8");
+    response.setHeader("Content-Type", METRICS_CONTENT_TYPE);
     response.end(metricsText(await listRuns(root)));
     return;
   }
   if (await sendFile(root, path, request, response)) return;
-  say(request, response, 404, errorPage("There is nothing here"));
+  sendHtml(request, response, 404, errorPage("Not found"));
 }
 
-/** For Prometheus. */
+/** Formats the test counts as Prometheus metrics. */
 function metricsText(runs: readonly RunSummary[]): string {
-  const samples = VERDICTS.map((verdict) => {
+  const values = VERDICTS.map((verdict) => {
     const count = runs.filter((run) => verdictName(run) === verdict).length;
-    return `hearsay_tests{verdict="${verdict}"} ${count}\n`;
+    return [verdict, count] as const;
   });
-  const help = "# HELP hearsay_tests Tests in the store.\n# TYPE hearsay_tests gauge\n";
-  return help + samples.join("");
+  return formatMetric("tests", "gauge", "Tests in the store.", { label: "verdict", values });
 }
 
-/** The address as names below the store; undefined when it is none. */
-function placeOf(address: string): { path: string[]; query: URLSearchParams } | undefined {
-  // URL would resolve `..` quietly. What is asked for is looked at as it was written.
-  const [before = "", search = ""] = address.split(/\?(.*)/s, 2);
+/**
+ * Splits a request URL into path segments and query. Returns `undefined` if the path is malformed
+ * or unsafe.
+ */
+function parseTarget(address: string): { path: string[]; query: URLSearchParams } | undefined {
+  // Parse manually, because `URL` would silently resolve `..` segments.
+  const [pathname = "", search = ""] = address.split(/\?(.*)/s, 2);
   try {
-    const path = before.split("/").filter(Boolean).map(decodeURIComponent);
+    const path = pathname.split("/").filter(Boolean).map(decodeURIComponent);
     if (path.some((part) => part === "." || part === ".." || /[/\\\0]/.test(part)))
       return undefined;
     return { path, query: new URLSearchParams(search) };
@@ -87,7 +100,10 @@ function placeOf(address: string): { path: string[]; query: URLSearchParams } | 
   }
 }
 
-/** A file, or a folder's list. False when it is neither, or its links lead out of the store. */
+/**
+ * Sends a file or directory listing. Returns `false` if the path is neither, or resolves to a
+ * location outside the store.
+ */
 async function sendFile(
   root: string,
   path: readonly string[],
@@ -96,7 +112,8 @@ async function sendFile(
 ): Promise<boolean> {
   const real = await realpath(join(root, ...path)).catch(() => undefined);
   if (real === undefined || !real.startsWith(root + sep)) return false;
-  // O_NOFOLLOW because a link may have taken its place; a pipe must not keep us waiting.
+  // O_NOFOLLOW guards against a symlink swapped in after the check. O_NONBLOCK avoids hanging on a
+  // FIFO.
   const flags = constants.O_RDONLY | (constants.O_NOFOLLOW ?? 0) | (constants.O_NONBLOCK ?? 0);
   const file = await open(real, flags).catch(() => undefined);
   if (file === undefined) return false;
@@ -109,7 +126,7 @@ async function sendFile(
     if (isDirectory) {
       const entries = await readdir(real, { withFileTypes: true });
       const names = entries.map((entry) => (entry.isDirectory() ? `${entry.name}/` : entry.name));
-      say(request, response, 200, directoryPage(path, names.sort()));
+      sendHtml(request, response, 200, directoryPage(path, names.sort()));
       return true;
     }
     if (!isFile) return false;
@@ -118,10 +135,10 @@ async function sendFile(
     response.writeHead(200, {
       "Content-Type": type,
       "Content-Length": size,
-      "Content-Security-Policy": isResults ? RESULTS : FILES,
+      "Content-Security-Policy": isResults ? RESULTS_POLICY : FILE_POLICY,
     });
     if (request.method === "HEAD" || size === 0) response.end();
-    // A file that grows while it is read is sent as far as was said.
+    // Stop at Content-Length in case the file grows during the read.
     else await pipeline(file.createReadStream({ end: size - 1, autoClose: false }), response);
     return true;
   } finally {
@@ -129,12 +146,17 @@ async function sendFile(
   }
 }
 
-function say(request: IncomingMessage, response: ServerResponse, code: number, text: string): void {
+function sendHtml(
+  request: IncomingMessage,
+  response: ServerResponse,
+  code: number,
+  text: string,
+): void {
   const body = Buffer.from(text);
   response.writeHead(code, {
     "Content-Type": HTML,
     "Content-Length": body.length,
-    "Content-Security-Policy": OWN_PAGES,
+    "Content-Security-Policy": INDEX_POLICY,
   });
   response.end(request.method === "HEAD" ? undefined : body);
 }

@@ -1,5 +1,5 @@
 /**
- * How long each fault lasted: one event begins it, a later one ends it.
+ * Pairs fault start and end events into time spans.
  *
  * @module
  */
@@ -10,15 +10,16 @@ export interface FaultSpan {
   readonly fromNs: number;
   readonly toNs: number;
   readonly what: string;
-  /** Who was down or stood still. Empty for a cut. */
+  /** Killed or paused nodes. Empty for a partition. */
   readonly nodes: readonly string[];
-  /** What began it. */
+  /** The event that started the fault. */
   readonly event: FaultEvent;
 }
 
 /**
- * In the order in which they began. A cut lasts until the next one or until all is healed, that of a rule
- * until the rule's end; a node is down until it is started again; what never ended lasts until `endedNs`.
+ * Returns fault spans ordered by start time. A nemesis partition lasts until it is replaced or
+ * healed, a rule's partition until the rule ends, and a kill until the restart. Faults that never
+ * end last until `endedNs`.
  */
 export function faultSpans(faultEvents: readonly FaultEvent[], endedNs: number): FaultSpan[] {
   const spans: FaultSpan[] = [];
@@ -29,18 +30,18 @@ export function faultSpans(faultEvents: readonly FaultEvent[], endedNs: number):
   };
   for (const event of faultEvents) {
     const { atNs, f, what, nodes = [], rule } = event;
-    const named = (span: FaultSpan): boolean =>
+    const isTargeted = (span: FaultSpan): boolean =>
       nodes.length === 0 || span.nodes.every((node) => nodes.includes(node));
-    const begun = { fromNs: atNs, toNs: endedNs, what, event };
+    const base = { fromNs: atNs, toNs: endedNs, what, event };
     if (f === "cut" || f === "heal")
       close((span) => span.kind === "cut" && span.event.rule === rule, atNs);
-    if (f === "restart") close((span) => span.kind === "kill" && named(span), atNs);
-    if (f === "resume") close((span) => span.kind === "pause" && named(span), atNs);
-    if (f === "cut") open.push({ ...begun, kind: f, nodes: [] });
+    if (f === "restart") close((span) => span.kind === "kill" && isTargeted(span), atNs);
+    if (f === "resume") close((span) => span.kind === "pause" && isTargeted(span), atNs);
+    if (f === "cut") open.push({ ...base, kind: f, nodes: [] });
     if (f !== "kill" && f !== "pause") continue;
-    // One for each node, because they need not come back together. Who is down already is not struck again.
+    // Open one span per node, since nodes may recover separately. Skip nodes that are already down.
     const up = nodes.filter((node) => !open.some((s) => s.kind === "kill" && s.nodes[0] === node));
-    open.push(...up.map((node) => ({ ...begun, kind: f, nodes: [node] })));
+    open.push(...up.map((node) => ({ ...base, kind: f, nodes: [node] })));
   }
   close(() => true, Math.max(endedNs, faultEvents.at(-1)?.atNs ?? 0));
   return spans.sort((a, b) => a.fromNs - b.fromNs);

@@ -1,11 +1,11 @@
 /**
- * Several journals as one.
+ * Forwards network events to multiple journals.
  *
  * @module
  */
 import type { NetworkJournal } from "../network/envelope.ts";
 
-export function joined(journals: readonly NetworkJournal[]): NetworkJournal {
+export function combineJournals(journals: readonly NetworkJournal[]): NetworkJournal {
   return {
     sent(envelope, atNs) {
       for (const journal of journals) journal.sent(envelope, atNs);

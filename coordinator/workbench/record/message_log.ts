@@ -1,6 +1,6 @@
 /**
- * Writes down what happens to every message, a JSON object a line, and reads it again. A message stands
- * there once, as it was sent; afterwards its number is enough:
+ * Writes and reads message events as JSON Lines. The `sent` event contains the message, and later
+ * events refer to it by ID:
  *
  * ```text
  * {"id":7,"atNs":1200,"event":"sent","message":{"src":"n0","dest":"n1","body":{"type":"gossip"}}}
@@ -17,15 +17,15 @@ import type { Json } from "../checkers/history.ts";
 import type { Envelope, NetworkJournal, EnvelopeLossReason } from "../network/envelope.ts";
 import type { MessageEvent } from "./record.ts";
 
-/** Takes whole lines, each with its end. */
+/** Consumer of complete, newline-terminated lines. */
 export type Sink = (lines: string) => void;
 
-/** Characters that wait before the sink gets them: so many that a call costs nothing by comparison. */
+/** Batch size in characters, large enough to amortize the cost of calling the sink. */
 const BATCH_CHARACTERS = 1 << 16;
-/** Read from a file at once. */
+/** Size of each file read. */
 const CHUNK_BYTES = 1 << 18;
 
-/** A journal that writes. It holds one batch and no more. */
+/** Journal that writes events to a sink, buffering at most one batch. */
 export class MessageLog implements NetworkJournal {
   readonly #sink: Sink;
   #batch = "";
@@ -46,12 +46,12 @@ export class MessageLog implements NetworkJournal {
     this.#write(`${head(envelope, atNs, "lost")},"reason":"${reason}"}\n`);
   }
 
-  /** The message stands here again: the first copy may have come to its end before. */
+  /** Repeats the message body, because the original may already have been delivered or dropped. */
   duplicated(envelope: Envelope, atNs: number): void {
     this.#write(`${head(envelope, atNs, "duplicated")},"message":${textOf(envelope)}}\n`);
   }
 
-  /** Hands on what waits. */
+  /** Writes buffered lines to the sink. */
   flush(): void {
     if (this.#batch === "") return;
     this.#sink(this.#batch);
@@ -64,7 +64,7 @@ export class MessageLog implements NetworkJournal {
   }
 }
 
-/** A sink that appends to a new file. It writes at once, so nothing piles up in memory. */
+/** Creates a sink for a new file. Writes are synchronous so that memory use stays bounded. */
 export function fileSink(path: string): { readonly write: Sink; close(): void } {
   const file = openSync(path, "w");
   return {
@@ -76,8 +76,8 @@ export function fileSink(path: string): { readonly write: Sink; close(): void } 
   };
 }
 
-/** The text of a file, in pieces. */
-export function* piecesOf(path: string): Generator<string> {
+/** Reads a UTF-8 file in chunks. */
+export function* readChunks(path: string): Generator<string> {
   const file = openSync(path, "r");
   try {
     const decoder = new StringDecoder("utf8");
@@ -93,44 +93,48 @@ export function* piecesOf(path: string): Generator<string> {
 }
 
 /**
- * The events in pieces of a log, in order. A last line without its end is left out: whoever wrote it
- * was stopped.
+ * Parses events from the chunks of a log. Skips an unterminated last line left by an interrupted
+ * writer.
  *
- * @param holding Only messages whose text holds this; skipping the others saves most of the time.
+ * @param substring Restricts parsing to messages that contain this string, which is much faster.
  */
-export function* readMessages(pieces: Iterable<string>, holding = ""): Generator<MessageEvent> {
-  /** Messages under way, with the copies that have not come to an end. */
-  const underWay = new Map<number, { readonly message: Message; copies: number }>();
-  for (const line of linesOf(pieces)) {
+export function* readMessages(chunks: Iterable<string>, substring = ""): Generator<MessageEvent> {
+  /** In-flight messages and their number of outstanding copies, by ID. */
+  const inFlight = new Map<number, { readonly message: Message; copies: number }>();
+  for (const line of linesOf(chunks)) {
     const hasMessage = line.includes(MESSAGE);
-    if (hasMessage ? !line.includes(holding) : !underWay.has(numberOf(line))) continue;
+    if (hasMessage ? !line.includes(substring) : !inFlight.has(parseId(line))) continue;
     const { message: given, ...rest } = parseJson(line) as Line;
     const { id } = rest;
-    const known = underWay.get(id);
+    const known = inFlight.get(id);
     const message = given ?? known?.message;
     if (message === undefined) continue;
     const copies = (known?.copies ?? 0) + (given === undefined ? -1 : 1);
-    if (copies === 0) underWay.delete(id);
-    else underWay.set(id, { message, copies });
+    if (copies === 0) inFlight.delete(id);
+    else inFlight.set(id, { message, copies });
     const { src, dest, body } = message;
     yield { ...rest, src, dest, body: body as Json };
   }
 }
 
 /**
- * Finds the messages that hold a value, and some that do not. Numbers are looked for in the text first.
+ * Creates a lookup for messages that contain a value. Results may include false positives. Integers
+ * are prefiltered by substring search.
  *
- * @param pieces Of a log; they are asked for once for each value.
+ * @param chunks Returns the log's chunks. Called once per lookup.
  */
-export function lookUpIn(pieces: () => Iterable<string>): (value: Json) => Iterable<MessageEvent> {
-  // Texts may be written with escapes, objects in any order, but a whole number in one way only.
+export function createMessageLookup(
+  chunks: () => Iterable<string>,
+): (value: Json) => Iterable<MessageEvent> {
+  // Only integers have a unique JSON form. Strings may use escapes, and object keys may be in any
+  // order.
   return (value) => {
-    const isWhole = typeof value === "bigint" || Number.isSafeInteger(value);
-    return readMessages(pieces(), isWhole ? stringifyJson(value) : "");
+    const isInteger = typeof value === "bigint" || Number.isSafeInteger(value);
+    return readMessages(chunks(), isInteger ? stringifyJson(value) : "");
   };
 }
 
-/** What a line holds. */
+/** A parsed log line. */
 type Line = Omit<MessageEvent, "src" | "dest" | "body"> & { readonly message?: Message };
 
 const ID = '{"id":';
@@ -140,19 +144,19 @@ function head({ id }: Envelope, atNs: number, event: MessageEvent["event"]): str
   return `${ID}${id},"atNs":${atNs},"event":"${event}"`;
 }
 
-/** A line from a program is handed on as it is: writing it anew would be most of the work. */
+/** Reuses the program's original line, since serializing again would dominate the cost. */
 function textOf({ line, src, dest, body }: Envelope): string {
   return line ?? stringifyJson({ src, dest, body });
 }
 
-function numberOf(line: string): number {
+function parseId(line: string): number {
   return Number.parseInt(line.slice(ID.length), 10);
 }
 
-function* linesOf(pieces: Iterable<string>): Generator<string> {
+function* linesOf(chunks: Iterable<string>): Generator<string> {
   let rest = "";
-  for (const piece of pieces) {
-    const lines = (rest + piece).split("\n");
+  for (const chunk of chunks) {
+    const lines = (rest + chunk).split("\n");
     rest = lines.pop()!;
     yield* lines;
   }

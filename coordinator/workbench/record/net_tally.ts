@@ -1,17 +1,17 @@
 /**
- * Counts messages as Maelstrom does (doc/results.md): what was sent counts, whatever became of it, and
- * services are servers. Only what nobody was there to be sent to does not count.
+ * Counts messages the way Maelstrom does (doc/results.md). Dropped messages count as sent, and
+ * services count as servers. Messages to unknown receivers are excluded.
  *
  * @module
  */
 import type { Envelope, NetworkJournal, EnvelopeLossReason } from "../network/envelope.ts";
 import type { NetCounts, NetStats } from "./record.ts";
 
-/** A journal that keeps nothing but numbers. */
+/** Journal that only counts messages. */
 export class NetTally implements NetworkJournal {
   readonly #clients = { sent: 0, received: 0 };
   readonly #servers = { sent: 0, received: 0 };
-  /** The message that was sent last, until something else happens. */
+  /** ID of the last message sent, cleared by any other event. */
   #justSent: number | undefined;
 
   sent(envelope: Envelope): void {
@@ -25,12 +25,13 @@ export class NetTally implements NetworkJournal {
   }
 
   lost(envelope: Envelope, _atNs: number, reason: EnvelopeLossReason): void {
-    // Gone at once: the network refused it. A receiver that went while it was under way is another case.
+    // A loss right after the send means the receiver was unknown. If the receiver detached later,
+    // the send still counts.
     if (reason === "gone" && envelope.id === this.#justSent) this.#sideOf(envelope).sent -= 1;
     this.#justSent = undefined;
   }
 
-  /** A copy is the same message, sent once. */
+  /** Duplicates do not count as additional sends. */
   duplicated(): void {
     this.#justSent = undefined;
   }
@@ -49,12 +50,12 @@ export class NetTally implements NetworkJournal {
   }
 }
 
-/** Clients are known by their names: `c` and a number. */
+/** Returns whether a name is a client name: `c` followed by digits. */
 export function isClient(name: string): boolean {
   return CLIENT.test(name);
 }
 
-export function involvesClient({
+function involvesClient({
   src,
   dest,
   writer = src,
@@ -62,7 +63,7 @@ export function involvesClient({
   return isClient(writer) || isClient(dest);
 }
 
-/** Messages for each operation that clients began; undefined when they began none. */
+/** Returns messages per invoked operation, or `undefined` if there were no operations. */
 export function messagesPerOperation(counts: NetCounts, invocations: number): number | undefined {
   return invocations === 0 ? undefined : counts.msgCount / invocations;
 }
@@ -74,7 +75,7 @@ interface Side {
   received: number;
 }
 
-/** Every message is sent once and has a number of its own, so there are as many as sends. */
+/** Each send has a unique ID, so the message count equals the send count. */
 function countsOf({ sent, received }: Side): NetCounts {
   return { sendCount: sent, recvCount: received, msgCount: sent };
 }

@@ -1,6 +1,6 @@
 /**
- * The record of a finished test: history, faults, crashes, message counts and the verdict. This is what
- * results.json, the report on the terminal and the HTML page show.
+ * Record of a finished test: history, faults, crashes, message counts and verdict. Used for
+ * results.json, the terminal report and the HTML page.
  *
  * @module
  */
@@ -16,7 +16,7 @@ import type { BadOutput, Crash } from "../nodes/node_host.ts";
 import type { TestPlan } from "../plan.ts";
 import type { Anomaly, WorkloadResult } from "../workload.ts";
 
-/** One thing that happened to a message. */
+/** A send, delivery, loss or duplication of a message. */
 export interface MessageEvent {
   readonly id: number;
   readonly atNs: number;
@@ -27,66 +27,68 @@ export interface MessageEvent {
   readonly body: Json;
 }
 
-/** An answer that is not as the workload prescribes, or what else a client could not use. */
-export interface BadAnswer {
+/** A response that violates the workload's schema or cannot be matched to its request. */
+export interface BadResponse {
   readonly node: string;
   readonly atNs: number;
   /** The invocation's position in the history. */
   readonly event: number;
   readonly request: Json;
-  readonly answer: Json;
+  readonly response: Json;
   readonly reason: string;
 }
 
 /**
- * A node has answered a client that had given up and closed. To Maelstrom that is an error of its own, after
- * which it never again reads what the node writes.
+ * A response to a client that had timed out and closed. In Maelstrom this causes an internal error,
+ * after which the node's output is never read again.
  */
-export interface TooLate {
+export interface LateResponse {
   readonly node: string;
   readonly client: string;
   readonly atNs: number;
 }
 
-/** A run before it is judged. */
+/** Raw observations from a run, before checking. */
 export interface RunRecord {
   readonly plan: TestPlan;
   readonly history: readonly HistoryEvent[];
-  /** The node that each process talked to, by process. */
+  /** The node that each client process was connected to. */
   readonly nodeOf: ReadonlyMap<number, string>;
   readonly faultEvents: readonly FaultEvent[];
-  /** Rules of the plan that have not fired. */
+  /** Fault plan rules that never fired. */
   readonly idleRules: readonly Rule[];
   readonly crashes: readonly Crash[];
   readonly badOutput: readonly BadOutput[];
-  readonly badAnswers: readonly BadAnswer[];
-  /** The first of each life of a node. */
-  readonly tooLate: readonly TooLate[];
+  readonly badResponses: readonly BadResponse[];
+  /** The first late response from each node generation. */
+  readonly lateResponses: readonly LateResponse[];
   readonly endedNs: number;
-  /** Why it ended before its time: a node that did not start, or {@linkcode INTERRUPTED}. */
-  readonly broken?: string;
+  /** Reason the run was aborted, such as a node failing to start or {@linkcode INTERRUPTED}. */
+  readonly abortReason?: string;
 }
 
-/** The nodes are not to blame, so the verdict is `unknown`. */
+/**
+ * Abort reason for a user interrupt. The verdict is `unknown` because the nodes are not at fault.
+ */
 export const INTERRUPTED = "interrupted";
 
-/** Counts of messages, with Maelstrom's meaning (doc/results.md). */
+/** Message counts as defined by Maelstrom (doc/results.md). */
 export interface NetCounts {
   readonly sendCount: number;
   readonly recvCount: number;
-  /** Messages, however often they were delivered. */
+  /** Number of distinct messages, regardless of how often each was delivered. */
   readonly msgCount: number;
 }
 
 export interface NetStats {
   readonly all: NetCounts;
-  /** From or to a client. */
+  /** Messages from or to a client. */
   readonly clients: NetCounts;
-  /** Between nodes and services. */
+  /** Messages among nodes and services. */
   readonly servers: NetCounts;
 }
 
-/** A test that was judged. */
+/** A checked run and its verdict. */
 export interface TestOutcome {
   readonly valid: Verdict;
   readonly record: RunRecord;
@@ -96,8 +98,8 @@ export interface TestOutcome {
   readonly availability: AvailabilityResult;
   readonly latencies: readonly Latencies[];
   readonly expectations: readonly ExpectationResult[];
-  /** Everything that is wrong, worst first: crashes, the workload's complaints, expectations not met. */
-  readonly complaints: readonly Anomaly[];
-  /** As results.json has it. */
+  /** All problems, most severe first: crashes, workload anomalies, unmet expectations. */
+  readonly problems: readonly Anomaly[];
+  /** Contents of results.json. */
   readonly results: Json;
 }

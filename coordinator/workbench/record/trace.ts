@@ -1,6 +1,5 @@
 /**
- * A hash over everything that happens to messages: two runs with the same hash took the same steps. It
- * guards against accidents, not against forgers.
+ * Non-cryptographic hash of all message events, used to check that two runs took the same steps.
  *
  * @module
  */
@@ -14,13 +13,13 @@ const RECEIVED = 2;
 const DUPLICATED = 3;
 const LOST: Readonly<Record<EnvelopeLossReason, number>> = { loss: 4, cut: 5, down: 6, gone: 7 };
 
-/** Times are hashed in microseconds, which fit 32 bits for an hour. */
+/** Times are hashed in microseconds, so about an hour fits in 32 bits. */
 const NS_PER_US = 1000;
 
 export class TraceJournal implements NetworkJournal {
   readonly #hash = new TraceHash();
 
-  /** 16 hexadecimal digits. */
+  /** The hash as 16 hexadecimal digits. */
   get text(): string {
     return this.#hash.text;
   }

@@ -1,36 +1,39 @@
 /**
- * What there is to know about a final read of a counter that is wrong: what each node acknowledged and
- * read, and which additions or messages have just the difference.
+ * Explains an incorrect final counter read: lists each node's acknowledged additions and reads, and
+ * any additions or messages that match the discrepancy.
  *
  * @module
  */
 import type { Json, Operation } from "../checkers/history.ts";
 import { isClient } from "../record/net_tally.ts";
 import type { MessageEvent, RunRecord } from "../record/record.ts";
-import { holds } from "./failure_path.ts";
-import { meanwhile } from "./failure_faults.ts";
-import { clippedJson } from "../words.ts";
+import { containsValue } from "./failure_path.ts";
+import { concurrentFaultLines } from "./failure_faults.ts";
+import { clipJson } from "../format.ts";
 import { secondsOf } from "../clock/clock.ts";
-import { listed } from "../../../robots/engine/format.ts";
+import { formatList } from "../../../robots/engine/format.ts";
 
-/** Suspects with exactly the difference; if there are more, they explain nothing. */
+/**
+ * Maximum number of matching additions or messages to list. A longer list would not narrow down the
+ * cause.
+ */
 const SUSPECTS_SHOWN = 3;
 
-export interface CounterFacts {
-  /** The read that is wrong. */
+export interface CounterContext {
+  /** The incorrect read. */
   readonly read: Operation;
   readonly record: RunRecord;
   readonly operations: readonly Operation[];
-  /** Without it no message is looked for. */
+  /** Message lookup. If omitted, messages are not searched. */
   readonly messages?: (value: Json) => Iterable<MessageEvent>;
 }
 
-export function counterLines(facts: CounterFacts): string[] {
-  const { read, record, operations } = facts;
+export function counterLines(context: CounterContext): string[] {
+  const { read, record, operations } = context;
   const nodeOf = (operation: Operation): string => record.nodeOf.get(operation.process) ?? "?";
   const adds = operations.filter(({ f, type }) => f === "add" && type !== "fail");
   const acknowledged = adds.filter(({ type }) => type === "ok");
-  const open = adds.filter(({ type }) => type !== "ok");
+  const indeterminate = adds.filter(({ type }) => type !== "ok");
   const finals = operations.filter(
     (each) => each.f === "read" && each.final && each.type === "ok" && each !== read,
   );
@@ -38,25 +41,27 @@ export function counterLines(facts: CounterFacts): string[] {
     ([node, own]) => `${node} ${sumOf(own)} (${additions(own.length)})`,
   );
   const reads = [...Map.groupBy(finals, nodeOf)].map(([node, own]) => {
-    return `${node} ${[...new Set(own.map(({ value }) => clippedJson(value)))].join(" and ")}`;
+    return `${node} ${[...new Set(own.map(({ value }) => clipJson(value)))].join(" and ")}`;
   });
   const lines = [
     sums.length === 0
       ? "no node acknowledged an addition"
-      : `acknowledged: ${listed(sums.toSorted())}: ${sumOf(acknowledged)} in all`,
+      : `acknowledged: ${formatList(sums.toSorted())}; total ${sumOf(acknowledged)}`,
   ];
-  if (open.length > 0)
-    lines.push(`additions that stayed open, and may count: ${listed(open.map(told))}`);
-  if (reads.length > 0) lines.push(`other final reads: ${listed(reads.toSorted())}`);
-  // Open ones leave many sums, and no difference from any of them.
-  if (open.length === 0) lines.push(...suspects(facts, acknowledged));
+  if (indeterminate.length > 0)
+    lines.push(
+      `indeterminate additions that may have been applied: ${formatList(indeterminate.map(formatAddition))}`,
+    );
+  if (reads.length > 0) lines.push(`other final reads: ${formatList(reads.toSorted())}`);
+  // Indeterminate additions allow many sums, so there is no single discrepancy to explain.
+  if (indeterminate.length === 0) lines.push(...suspects(context, acknowledged));
   const fromNs = adds[0]?.invokedNs ?? read.invokedNs;
   const nodes = [...new Set([...adds, read].map(nodeOf))];
-  lines.push(...meanwhile(nodes, { fromNs, toNs: read.invokedNs }, record));
+  lines.push(...concurrentFaultLines(nodes, { fromNs, toNs: read.invokedNs }, record));
   return lines;
 
-  function told(add: Operation): string {
-    return `${clippedJson(add.argument)} at ${nodeOf(add)} (${secondsOf(add.invokedNs)})`;
+  function formatAddition(add: Operation): string {
+    return `${clipJson(add.argument)} at ${nodeOf(add)} (${secondsOf(add.invokedNs)})`;
   }
 }
 
@@ -68,55 +73,67 @@ function additions(count: number): string {
   return count === 1 ? "1 addition" : `${count} additions`;
 }
 
-/** What would explain the difference if it were missing, or counted twice. */
-function suspects(facts: CounterFacts, acknowledged: readonly Operation[]): string[] {
-  const { read, record, messages } = facts;
+/** Lists additions and messages whose loss or duplication would explain the discrepancy. */
+function suspects(context: CounterContext, acknowledged: readonly Operation[]): string[] {
+  const { read, record, messages } = context;
   if (typeof read.value !== "number") return [];
   const difference = read.value - sumOf(acknowledged);
   if (difference === 0) return [];
   const reader = record.nodeOf.get(read.process);
-  const lines = [["missing", -difference] as const, ["counted twice", difference] as const].flatMap(
-    ([fate, delta]) => {
+  const lines = [["lost", -difference] as const, ["counted twice", difference] as const].flatMap(
+    ([cause, delta]) => {
       const found = acknowledged
         .filter(({ argument }) => argument === delta)
         .map((add) => `${record.nodeOf.get(add.process) ?? "?"} (${secondsOf(add.invokedNs)})`);
       if (found.length === 0) return [];
-      return [`as if an addition of ${delta} were ${fate}: ${listed(found, SUSPECTS_SHOWN)}`];
+      return [
+        `an addition of ${delta} may have been ${cause}: ${formatList(found, SUSPECTS_SHOWN)}`,
+      ];
     },
   );
   if (messages === undefined || reader === undefined) return lines;
   return [
     ...lines,
-    ...lostTo(reader, -difference, messages(-difference)),
-    ...doubledTo(reader, difference, messages(difference)),
+    ...droppedMessageLines(reader, -difference, messages(-difference)),
+    ...duplicatedMessageLines(reader, difference, messages(difference)),
   ];
 }
 
-function lostTo(reader: string, delta: number, messages: Iterable<MessageEvent>): string[] {
+function droppedMessageLines(
+  reader: string,
+  delta: number,
+  messages: Iterable<MessageEvent>,
+): string[] {
   const lines: string[] = [];
   for (const message of messages) {
     if (lines.length === SUSPECTS_SHOWN) break;
     const { event, atNs, src, dest } = message;
-    if (event === "lost" && dest === reader && !isClient(src) && holds(delta, message))
-      lines.push(`the message ${src} -> ${dest} with ${delta} was lost at ${secondsOf(atNs)}`);
+    if (event === "lost" && dest === reader && !isClient(src) && containsValue(delta, message))
+      lines.push(`message ${src} -> ${dest} containing ${delta} was dropped at ${secondsOf(atNs)}`);
   }
   return lines;
 }
 
-function doubledTo(reader: string, delta: number, messages: Iterable<MessageEvent>): string[] {
+function duplicatedMessageLines(
+  reader: string,
+  delta: number,
+  messages: Iterable<MessageEvent>,
+): string[] {
   const lines: string[] = [];
-  /** How often a message that the network doubled has arrived, by its number. */
+  /** Delivery counts of duplicated messages, by ID. */
   const arrivals = new Map<number, number>();
   for (const message of messages) {
     if (lines.length === SUSPECTS_SHOWN) break;
     const { id, event, atNs, src, dest } = message;
-    if (dest !== reader || isClient(src) || !holds(delta, message)) continue;
+    if (dest !== reader || isClient(src) || !containsValue(delta, message)) continue;
     if (event === "duplicated") arrivals.set(id, 0);
     const before = arrivals.get(id);
     if (event !== "received" || before === undefined) continue;
     arrivals.set(id, before + 1);
     if (before === 1)
-      lines.push(`the message ${src} -> ${dest} with ${delta} arrived again at ${secondsOf(atNs)}`);
+      lines.push(
+        `message ${src} -> ${dest} containing ${delta} was redelivered at ${secondsOf(atNs)}`,
+      );
   }
   return lines;
 }

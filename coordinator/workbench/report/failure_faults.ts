@@ -1,5 +1,5 @@
 /**
- * What faults did to some nodes in a span of time, in words.
+ * Describes the faults that affected a set of nodes during a time span.
  *
  * @module
  */
@@ -11,11 +11,13 @@ import { secondsOf } from "../clock/clock.ts";
 /** Faults listed in full; further ones are only counted. */
 const FAULTS_SHOWN = 4;
 
-/** From one moment to another, both included. */
+/** An inclusive time range. */
 type TimeSpan = Pick<FaultSpan, "fromNs" | "toNs">;
 
-/** The first time that a node was killed in a span of time; `toNs` is infinite if it was never started again. */
-export function killIn(
+/**
+ * Finds a node's first kill within a time span. `toNs` is `Infinity` if the node never restarted.
+ */
+export function findKill(
   node: string,
   span: TimeSpan,
   faultEvents: readonly FaultEvent[],
@@ -26,45 +28,47 @@ export function killIn(
   );
 }
 
-/** `meanwhile: n0 was killed at 3.200 s, started again at 4.100 s`: a line, or none. */
-export function meanwhile(
+/**
+ * Returns at most one line, such as `meanwhile: n0 was killed at 3.200 s, restarted at 4.100 s`.
+ */
+export function concurrentFaultLines(
   nodes: readonly string[],
   { fromNs, toNs }: TimeSpan,
   { faultEvents, crashes }: RunRecord,
 ): string[] {
-  const told = [
+  const descriptions = [
     ...faultSpans(faultEvents, Infinity)
-      .filter((fault) => concerns(fault, nodes))
-      .map((fault) => ({ atNs: fault.fromNs, what: inWords(fault) })),
+      .filter((fault) => affects(fault, nodes))
+      .map((fault) => ({ atNs: fault.fromNs, what: formatFault(fault) })),
     ...crashes
       .filter(({ node }) => nodes.includes(node))
-      .map(({ node, atNs }) => ({ atNs, what: `${node} ended by itself at ${secondsOf(atNs)}` })),
+      .map(({ node, atNs }) => ({ atNs, what: `${node} crashed at ${secondsOf(atNs)}` })),
   ]
     .filter(({ atNs }) => atNs >= fromNs && atNs <= toNs)
     .toSorted((a, b) => a.atNs - b.atNs)
     .map(({ what }) => what);
-  if (told.length === 0) return [];
-  const more = told.length - FAULTS_SHOWN;
-  const rest = more > 0 ? `; and ${more} more strikes` : "";
-  return [`meanwhile: ${told.slice(0, FAULTS_SHOWN).join("; ")}${rest}`];
+  if (descriptions.length === 0) return [];
+  const more = descriptions.length - FAULTS_SHOWN;
+  const rest = more > 0 ? `; and ${more} more faults` : "";
+  return [`meanwhile: ${descriptions.slice(0, FAULTS_SHOWN).join("; ")}${rest}`];
 }
 
-function concerns({ kind, nodes: struck, event: { cuts } }: FaultSpan, nodes: readonly string[]) {
-  // Whom a rule cuts off may change while it lasts.
+function affects({ kind, nodes: targets, event: { cuts } }: FaultSpan, nodes: readonly string[]) {
+  // A rule's partition may change over time, so assume that it affects every node.
   if (kind === "cut") return cuts === undefined || cuts.flat().some((node) => nodes.includes(node));
-  return struck.some((node) => nodes.includes(node));
+  return targets.some((node) => nodes.includes(node));
 }
 
-const WORDS = {
-  cut: ["the network was cut", "healed"],
-  kill: ["was killed", "started again"],
-  pause: ["was paused", "went on"],
+const VERBS = {
+  cut: ["the network was partitioned", "healed"],
+  kill: ["was killed", "restarted"],
+  pause: ["was paused", "resumed"],
 } as const;
 
-function inWords({ kind, fromNs, toNs, what, nodes }: FaultSpan): string {
-  const [begun, ended] = WORDS[kind];
-  const who = nodes.length === 0 ? "" : `${nodes.join(", ")} `;
-  const why = kind === "cut" ? ` (${what})` : "";
-  const end = toNs === Infinity ? "" : `, ${ended} at ${secondsOf(toNs)}`;
-  return `${who}${begun} at ${secondsOf(fromNs)}${why}${end}`;
+function formatFault({ kind, fromNs, toNs, what, nodes }: FaultSpan): string {
+  const [startVerb, endVerb] = VERBS[kind];
+  const subject = nodes.length === 0 ? "" : `${nodes.join(", ")} `;
+  const detail = kind === "cut" ? ` (${what})` : "";
+  const end = toNs === Infinity ? "" : `, ${endVerb} at ${secondsOf(toNs)}`;
+  return `${subject}${startVerb} at ${secondsOf(fromNs)}${detail}${end}`;
 }

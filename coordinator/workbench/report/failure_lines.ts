@@ -1,6 +1,6 @@
 /**
- * The report of a test, the verdict first: what is wrong and where to look, then the figures. Plain
- * lines with a tone, so that a terminal and a page can show the same.
+ * Builds the test report: the verdict, then problems with their evidence, then summary metrics.
+ * Each line is plain text with a tone, so that the terminal and the HTML page can share it.
  *
  * @module
  */
@@ -11,10 +11,10 @@ import type { MessageEvent, RunRecord, TestOutcome } from "../record/record.ts";
 import { counterLines } from "./failure_counter.ts";
 import { pathOf } from "./failure_path.ts";
 import { pathLines } from "./failure_path_lines.ts";
-import { picture, PICTURE_COLUMNS } from "./failure_picture.ts";
-import { meanwhile } from "./failure_faults.ts";
+import { drawDiagram, DIAGRAM_COLUMNS } from "./failure_picture.ts";
+import { concurrentFaultLines } from "./failure_faults.ts";
 import { summaryLines } from "./failure_summary.ts";
-import { clipped, errorInWords, msOf, clippedJson } from "../words.ts";
+import { clip, formatOperationError, msOf, clipJson } from "../format.ts";
 import type { Anomaly } from "../workload.ts";
 import { NS_PER_MS, secondsOf } from "../clock/clock.ts";
 
@@ -26,51 +26,55 @@ export interface ReportLine {
 }
 
 /**
- * Finds what happened to the messages that hold a value, in the order of time. It may give others, too.
+ * Returns the events of messages that contain a value, in time order. May include false positives.
  */
 export type MessageLookup = (value: Json) => Iterable<MessageEvent>;
 
 export interface ReportOptions {
-  /** Without it no value is followed. */
+  /** Message lookup. If omitted, values are not traced through the network. */
   readonly messages?: MessageLookup;
-  /** Where the files of the run lie. */
+  /** Directory containing the run's files. */
   readonly directory?: string;
 }
 
-/** Complaints told in full, the first of each anomaly: a second one of the same says little more. */
-const COMPLAINTS_SHOWN = 3;
-/** Operations of a complaint in words. */
+/** Maximum number of problems shown in detail. Only the first of each anomaly type is eligible. */
+const PROBLEMS_SHOWN = 3;
+/** Maximum number of operations listed per problem. */
 const OPERATIONS_SHOWN = 4;
-/** Lines that a node wrote before it crashed: most stacks are no longer. */
+/** Log lines shown for a crash, enough for most stack traces. */
 const LAST_LINES_SHOWN = 12;
 
-/** The lines of the report. */
+/** Builds the report lines for a test outcome. */
 export function reportLines(outcome: TestOutcome, options: ReportOptions = {}): ReportLine[] {
-  const { complaints, record } = outcome;
+  const { problems, record } = outcome;
   const lines = [verdictLine(outcome)];
   const tone = toneOf(outcome.valid);
   const operations = operationsOf(record.history);
-  const shown = firstOfEach(withoutEchoes(outcome)).slice(0, COMPLAINTS_SHOWN);
-  for (const complaint of shown) {
-    lines.push(...sentences(complaint).map((text) => ({ text, tone })));
-    const details = detailsOf(complaint, { ...outcome, operations }, options.messages);
-    const told = details.map((text): ReportLine => ({ text: `    ${text}`, tone: "plain" }));
-    // One operation may be all that several complaints are about.
-    const isKnown = told.length === 1 && lines.some(({ text }) => text === told[0]!.text);
-    if (!isKnown) lines.push(...told);
+  const shown = firstOfEach(omitSecondaryProblems(outcome)).slice(0, PROBLEMS_SHOWN);
+  for (const problem of shown) {
+    lines.push(...descriptionLines(problem).map((text) => ({ text, tone })));
+    const details = detailsOf(problem, { ...outcome, operations }, options.messages);
+    const detailLines = details.map((text): ReportLine => ({ text: `    ${text}`, tone: "plain" }));
+    // Several problems may point to the same single operation. Show it once.
+    const isKnown =
+      detailLines.length === 1 && lines.some(({ text }) => text === detailLines[0]!.text);
+    if (!isKnown) lines.push(...detailLines);
   }
-  const others = othersOf(complaints, shown);
-  if (others !== undefined) lines.push({ text: `  and in results.json ${others}`, tone });
+  const others = summarizeRemaining(problems, shown);
+  if (others !== undefined) lines.push({ text: `  also in results.json: ${others}`, tone });
   lines.push(...summaryLines(outcome, options.directory).map(asDetail));
   return lines;
 }
 
-/** The other complaints by their anomaly: `3 more lost, 1 duplicated`. */
-function othersOf(complaints: readonly Anomaly[], shown: readonly Anomaly[]): string | undefined {
+/** Summarizes the remaining problems by anomaly type, such as `3 more lost, 1 duplicated`. */
+function summarizeRemaining(
+  problems: readonly Anomaly[],
+  shown: readonly Anomaly[],
+): string | undefined {
   const counts = new Map<string, number>();
-  for (const complaint of complaints) {
-    const { anomaly, count = 1 } = complaint;
-    if (!shown.includes(complaint)) counts.set(anomaly, (counts.get(anomaly) ?? 0) + count);
+  for (const problem of problems) {
+    const { anomaly, count = 1 } = problem;
+    if (!shown.includes(problem)) counts.set(anomaly, (counts.get(anomaly) ?? 0) + count);
   }
   if (counts.size === 0) return undefined;
   const known = new Set(shown.map(({ anomaly }) => anomaly));
@@ -80,98 +84,101 @@ function othersOf(complaints: readonly Anomaly[], shown: readonly Anomaly[]): st
   return parts.join(", ");
 }
 
-/** An operation whose answer was of no use is told once: what else is said of it comes of that. */
-function withoutEchoes({ complaints, record }: TestOutcome): Anomaly[] {
-  const told = new Set(record.badAnswers.map(({ event }) => event));
-  return complaints.filter(({ quotes, events: [first] }) => {
-    return quotes !== undefined || first === undefined || !told.has(first);
+/** Omits problems that merely result from a malformed response that is already reported. */
+function omitSecondaryProblems({ problems, record }: TestOutcome): Anomaly[] {
+  const reported = new Set(record.badResponses.map(({ event }) => event));
+  return problems.filter(({ quotes, events: [first] }) => {
+    return quotes !== undefined || first === undefined || !reported.has(first);
   });
 }
 
-function firstOfEach(complaints: readonly Anomaly[]): Anomaly[] {
+function firstOfEach(problems: readonly Anomaly[]): Anomaly[] {
   const seen = new Set<string>();
-  // How many more there are is no case.
-  const cases = complaints.filter(({ count }) => count === undefined);
+  // Skip the "N more" summary entries.
+  const cases = problems.filter(({ count }) => count === undefined);
   return cases.filter(({ anomaly }) => !seen.has(anomaly) && seen.add(anomaly));
 }
 
 const asDetail = (text: string): ReportLine => ({ text, tone: "detail" });
 
-function verdictLine({ valid, record: { plan, broken } }: TestOutcome): ReportLine {
+function verdictLine({ valid, record: { plan, abortReason } }: TestOutcome): ReportLine {
   const nodes = plan.nodes.length === 1 ? "1 node" : `${plan.nodes.length} nodes`;
-  const what = `${plan.workload} on ${nodes}, seed ${clipped(plan.seed)}, judged ${plan.judgement}`;
+  const what = `${plan.workload} on ${nodes}, seed ${clip(plan.seed)}, ${plan.judgement} mode`;
   const verdict = valid === true ? "VALID" : valid === false ? "INVALID" : "UNKNOWN";
-  const why =
-    valid === "unknown" && broken === undefined
-      ? ": nothing forbidden was seen, but not enough to say that all is well"
+  const reason =
+    valid === "unknown" && abortReason === undefined
+      ? ": no violations found, but too little evidence to confirm correctness"
       : "";
-  return { text: `${verdict}  ${what}${why}`, tone: toneOf(valid) };
+  return { text: `${verdict}  ${what}${reason}`, tone: toneOf(valid) };
 }
 
 function toneOf(valid: Verdict): Tone {
   return valid === true ? "good" : valid === false ? "bad" : "unsure";
 }
 
-/** A long complaint, such as a cycle with its steps, has a line for each of its parts. */
-function sentences({ anomaly, what }: Anomaly): string[] {
-  const whole = `  ${anomaly}: ${what}`;
-  if (whole.length <= PICTURE_COLUMNS) return [whole];
-  // Where transactions stand comes last, in brackets; the picture shows it.
+/** Splits a long description, such as a dependency cycle, into one line per clause. */
+function descriptionLines({ anomaly, what }: Anomaly): string[] {
+  const line = `  ${anomaly}: ${what}`;
+  if (line.length <= DIAGRAM_COLUMNS) return [line];
+  // Drop the trailing list of transaction positions, which the diagram already shows.
   const [first = "", ...rest] = what.replace(/ \[T\d+: [^[\]]*\]$/, "").split(/(?<=;|(?<!\.)\.) /);
   return [`  ${anomaly}: ${first}`, ...rest.map((part) => `    ${part}`)];
 }
 
-type Told = TestOutcome & { readonly operations: readonly Operation[] };
+type ReportContext = TestOutcome & { readonly operations: readonly Operation[] };
 
-function detailsOf(complaint: Anomaly, told: Told, messages?: MessageLookup): string[] {
-  const { record, operations } = told;
-  if (complaint.anomaly === "crash") return lastLinesOf(complaint, told);
-  if (complaint.quotes !== undefined) return [...complaint.quotes];
-  const { value } = complaint;
-  const involved = operationsAt(complaint, operations);
+function detailsOf(problem: Anomaly, context: ReportContext, messages?: MessageLookup): string[] {
+  const { record, operations } = context;
+  if (problem.anomaly === "crash") return lastLinesOf(problem, context);
+  if (problem.quotes !== undefined) return [...problem.quotes];
+  const { value } = problem;
+  const involved = operationsAt(problem, operations);
   if (value === undefined) {
     const [only, second] = involved;
     if (only === undefined) return [];
-    // One is like the other.
-    if (complaint.anomaly === "never-ok") return [inWords(only, told)];
-    if (second !== undefined) return [...pictured(involved, told), ...struck(involved, record)];
-    const counted = COUNTED.includes(complaint.anomaly)
+    // All of these operations were unsuccessful, so one example is enough.
+    if (problem.anomaly === "never-ok") return [formatOperation(only, context)];
+    if (second !== undefined)
+      return [...diagramLines(involved, context), ...faultLines(involved, record)];
+    const counterDetails = COUNTER_ANOMALIES.includes(problem.anomaly)
       ? counterLines({ read: only, record, operations, ...(messages && { messages }) })
       : [];
-    return [inWords(only, told), ...counted];
+    return [formatOperation(only, context), ...counterDetails];
   }
   const lines = involved
     .slice(0, OPERATIONS_SHOWN)
-    .map((operation) => inWords(operation, told, value));
+    .map((operation) => formatOperation(operation, context, value));
   const path =
     messages === undefined
       ? []
       : pathLines({ value, path: pathOf(value, messages(value)), record, operations });
-  // Where the value went says what hit it.
-  return [...lines, ...(path.length === 0 ? struck(involved, record) : path)];
+  // The propagation path already mentions the relevant faults.
+  return [...lines, ...(path.length === 0 ? faultLines(involved, record) : path)];
 }
 
-/** Complaints about the final read of a counter. */
-const COUNTED: readonly string[] = ["final-read", "diverged"];
+/** Anomalies that concern a counter's final read. */
+const COUNTER_ANOMALIES: readonly string[] = ["final-read", "diverged"];
 
-/** What struck the nodes of operations between the first and the last of them. */
-function struck(involved: readonly Operation[], record: RunRecord): string[] {
+/**
+ * Describes the faults that affected the operations' nodes between the first and last operation.
+ */
+function faultLines(involved: readonly Operation[], record: RunRecord): string[] {
   const nodes = involved.map((operation) => record.nodeOf.get(operation.process) ?? "");
   const ends = involved.map(({ completedNs, invokedNs }) =>
     completedNs === Infinity ? invokedNs : completedNs,
   );
   const fromNs = Math.min(...involved.map(({ invokedNs }) => invokedNs));
-  return meanwhile(nodes, { fromNs, toNs: Math.max(...ends) }, record);
+  return concurrentFaultLines(nodes, { fromNs, toNs: Math.max(...ends) }, record);
 }
 
-function lastLinesOf(complaint: Anomaly, { complaints, record }: TestOutcome): string[] {
-  const crashes = complaints.filter(({ anomaly }) => anomaly === "crash");
-  const crash = record.crashes[crashes.indexOf(complaint)];
+function lastLinesOf(problem: Anomaly, { problems, record }: TestOutcome): string[] {
+  const crashes = problems.filter(({ anomaly }) => anomaly === "crash");
+  const crash = record.crashes[crashes.indexOf(problem)];
   const lines = (crash?.lastLines ?? []).flatMap((line) => line.split("\n"));
-  return lines.slice(-LAST_LINES_SHOWN).map((line) => `| ${clipped(line)}`);
+  return lines.slice(-LAST_LINES_SHOWN).map((line) => `| ${clip(line)}`);
 }
 
-/** In the order of the complaint, each once. */
+/** Returns the distinct operations that a problem refers to, in the order it lists them. */
 function operationsAt({ events }: Anomaly, operations: readonly Operation[]): Operation[] {
   const byEvent = new Map<number, Operation>();
   for (const operation of operations) {
@@ -182,48 +189,55 @@ function operationsAt({ events }: Anomaly, operations: readonly Operation[]): Op
   return [...new Set(found)].filter((operation) => operation !== undefined);
 }
 
-function pictured(involved: readonly Operation[], { record, operations }: Told): string[] {
+function diagramLines(
+  involved: readonly Operation[],
+  { record, operations }: ReportContext,
+): string[] {
   const isTransactional = record.plan.workload.startsWith("txn-");
-  const drawn = involved.map((operation) => {
-    // Complaints call transactions T and their place in the order of invocations.
+  const entries = involved.map((operation) => {
+    // Descriptions name transactions T0, T1 and so on, in invocation order.
     const name = isTransactional ? `T${operations.indexOf(operation)}` : operation.f;
-    return { operation, text: `${name} ${valueOf(operation)}${markOf(operation)}` };
+    return { operation, text: `${name} ${valueOf(operation)}${outcomeSuffix(operation)}` };
   });
   const from = Math.min(...involved.map(({ invokedNs }) => invokedNs));
   const nodes = record.nodeOf;
-  return [...picture(drawn, nodes, PICTURE_COLUMNS - 4), `from ${secondsOf(from)} on`];
+  return [...drawDiagram(entries, nodes, DIAGRAM_COLUMNS - 4), `starting at ${secondsOf(from)}`];
 }
 
-/** Without the quotes of JSON: every column counts. */
+/** Formats an operation's value without JSON quotes to save space. */
 function valueOf({ f, argument, value, type }: Operation): string {
   const known = type === "ok" ? value : argument;
-  if (f !== "txn" || !isList(known)) return clippedJson(known).replaceAll('"', "");
+  if (f !== "txn" || !isList(known)) return clipJson(known).replaceAll('"', "");
   const parts = known.map((part) =>
-    isList(part) ? part.map((each) => clippedJson(each)).join(" ") : "",
+    isList(part) ? part.map((each) => clipJson(each)).join(" ") : "",
   );
-  return clipped(parts.join(", ").replaceAll('"', ""));
+  return clip(parts.join(", ").replaceAll('"', ""));
 }
 
-function markOf({ type }: Operation): string {
+function outcomeSuffix({ type }: Operation): string {
   return type === "ok" ? "" : type === "fail" ? " failed" : " ?";
 }
 
-/** @param followed A value that matters: of a list nothing else is said. */
-function inWords(operation: Operation, { record }: Told, followed?: Json): string {
+/**
+ * Formats an operation as one line.
+ *
+ * @param traced If set, an array result is summarized by whether it contains this value.
+ */
+function formatOperation(operation: Operation, { record }: ReportContext, traced?: Json): string {
   const { f, argument, value, type, invokedNs, completedNs } = operation;
-  const who = `process ${operation.process} at ${record.nodeOf.get(operation.process) ?? "?"}`;
-  const asked = argument === null ? f : `${f} ${clippedJson(argument)}`;
-  const took =
+  const client = `process ${operation.process} at ${record.nodeOf.get(operation.process) ?? "?"}`;
+  const request = argument === null ? f : `${f} ${clipJson(argument)}`;
+  const duration =
     completedNs === Infinity ? "" : ` after ${msOf((completedNs - invokedNs) / NS_PER_MS)} ms`;
-  const got = type === "ok" && value !== argument ? `: ${answerOf(value, followed)}` : "";
+  const result = type === "ok" && value !== argument ? `: ${formatResult(value, traced)}` : "";
   const error = record.history[operation.completedAt]?.error;
-  const why = error === undefined ? "" : `: ${errorInWords(error)}`;
-  return `${secondsOf(invokedNs)}  ${who}: ${asked} -> ${type}${took}${got}${why}`;
+  const reason = error === undefined ? "" : `: ${formatOperationError(error)}`;
+  return `${secondsOf(invokedNs)}  ${client}: ${request} -> ${type}${duration}${result}${reason}`;
 }
 
-function answerOf(value: Json, followed?: Json): string {
-  if (followed === undefined || !isList(value)) return clippedJson(value);
-  const wanted = identityOf(followed);
-  const isThere = value.some((each) => identityOf(each) === wanted);
-  return `${value.length} ${value.length === 1 ? "value" : "values"} ${isThere ? "with" : "without"} ${clippedJson(followed)}`;
+function formatResult(value: Json, traced?: Json): string {
+  if (traced === undefined || !isList(value)) return clipJson(value);
+  const identity = identityOf(traced);
+  const isPresent = value.some((each) => identityOf(each) === identity);
+  return `${value.length} ${value.length === 1 ? "value" : "values"} ${isPresent ? "with" : "without"} ${clipJson(traced)}`;
 }

@@ -1,10 +1,10 @@
 /**
- * The path of a value from node to node, derived from the messages: which node got it from which, and which
- * messages with it were lost.
+ * Reconstructs from the message log how a value propagated between nodes, and which messages
+ * carrying it were dropped.
  *
- * Nobody says where in a message a value stands, and a 7 may be a counter as well. So a place in
- * messages of a type, such as `gossip seen.[]`, counts as long as nobody puts the value there who
- * cannot know it yet.
+ * Message schemas are unknown, so a matching number may be unrelated, such as a sequence number. A
+ * field location such as `gossip seen.[]` is assumed to carry the value unless a node sends the
+ * value there before it could have received it.
  *
  * @module
  */
@@ -15,26 +15,26 @@ import type { EnvelopeLossReason } from "../network/envelope.ts";
 import { isClient } from "../record/net_tally.ts";
 import type { MessageEvent } from "../record/record.ts";
 
-/** How a node got the value. */
-export interface Learned {
+/** Where and when a node first received the value. */
+export interface Receipt {
   readonly node: string;
   readonly from: string;
   readonly atNs: number;
-  /** When it arrived there, from whomever, the first time included. */
+  /** Times of all arrivals from any sender, including the first. */
   readonly arrivalsNs: readonly number[];
 }
 
-/** All messages with the value from one to another. */
-export interface Leg {
+/** Counts of messages carrying the value on one directed link. */
+export interface LinkTraffic {
   readonly from: string;
   readonly to: string;
-  /** Copies that the network made count, too. */
+  /** Messages sent, including network duplicates. */
   readonly sent: number;
   readonly received: number;
   readonly lost: readonly Loss[];
 }
 
-/** Messages that were lost for one reason. */
+/** Messages dropped for the same reason. */
 export interface Loss {
   readonly reason: EnvelopeLossReason;
   readonly count: number;
@@ -42,117 +42,130 @@ export interface Loss {
 }
 
 export interface ValuePath {
-  /** In the order of time; those who had it from a client come first. Services may be among them. */
-  readonly learned: readonly Learned[];
-  readonly legs: readonly Leg[];
-  /** Whether there was more than could be followed. */
-  readonly isCutShort: boolean;
+  /**
+   * First receipts in time order, starting with nodes that got the value from a client. May include
+   * services.
+   */
+  readonly learned: readonly Receipt[];
+  readonly legs: readonly LinkTraffic[];
+  /** Whether tracing stopped at the event limit. */
+  readonly isTruncated: boolean;
 }
 
-/** Events that are followed: about 30 MB. Full states that go round for hours have more. */
+/** Maximum number of events traced (about 30 MB). Hours of full-state gossip can exceed it. */
 const EVENTS_MAX = 200_000;
-/** Values deeper in a body are not looked for: no protocol nests so deep, and the search recurs. */
+/** Depth limit for the recursive body search, well beyond the nesting of real protocols. */
 const DEPTH_MAX = 32;
 
-/** @param messages In the order of time; those without the value do not matter. */
+/**
+ * Traces a value through the network.
+ *
+ * @param messages Events in time order. Messages without the value are ignored.
+ */
 export function pathOf(value: Json, messages: Iterable<MessageEvent>): ValuePath {
-  const { events, isCutShort } = eventsWith(value, messages);
-  const wrong = new Set<string>();
+  const { events, isTruncated } = eventsWith(value, messages);
+  const excluded = new Set<string>();
   for (;;) {
-    const path = follow(events, wrong);
-    if ("learned" in path) return { ...path, isCutShort };
-    // At least one place is ruled out each time, so this comes to an end.
-    for (const place of path.wrong) wrong.add(place);
+    const path = trace(events, excluded);
+    if ("learned" in path) return { ...path, isTruncated };
+    // Each iteration excludes at least one location, so the loop terminates.
+    for (const location of path.excluded) excluded.add(location);
   }
 }
 
-interface Carried extends MessageEvent {
-  readonly places: readonly string[];
+interface CarrierEvent extends MessageEvent {
+  readonly locations: readonly string[];
 }
 
 function eventsWith(
   value: Json,
   messages: Iterable<MessageEvent>,
-): { events: Carried[]; isCutShort: boolean } {
-  const wanted = identityOf(value);
+): { events: CarrierEvent[]; isTruncated: boolean } {
+  const target = identityOf(value);
   const carriers = new Map<number, readonly string[]>();
-  const events: Carried[] = [];
+  const events: CarrierEvent[] = [];
   for (const message of messages) {
     if (isClient(message.dest)) continue;
-    let places = carriers.get(message.id);
+    let locations = carriers.get(message.id);
     if (message.event === "sent") {
-      places = placesOf(wanted, message);
-      if (places.length > 0) carriers.set(message.id, places);
+      locations = findLocations(target, message);
+      if (locations.length > 0) carriers.set(message.id, locations);
     }
-    if (places === undefined || places.length === 0) continue;
-    if (events.length === EVENTS_MAX) return { events, isCutShort: true };
-    events.push({ ...message, body: null, places });
+    if (locations === undefined || locations.length === 0) continue;
+    if (events.length === EVENTS_MAX) return { events, isTruncated: true };
+    events.push({ ...message, body: null, locations });
   }
-  return { events, isCutShort: false };
+  return { events, isTruncated: false };
 }
 
-/** Whether a message shows a value. */
-export function holds(value: Json, message: MessageEvent): boolean {
-  return placesOf(identityOf(value), message).length > 0;
+/** Returns whether a message contains a value. */
+export function containsValue(value: Json, message: MessageEvent): boolean {
+  return findLocations(identityOf(value), message).length > 0;
 }
 
-/** What an operation is about stands in a field of the request; what it names otherwise does not. */
-function placesOf(wanted: number | string, { src, body }: MessageEvent): string[] {
+/**
+ * Returns the locations of the value in a message. Only top-level fields of client requests are
+ * considered.
+ */
+function findLocations(target: number | string, { src, body }: MessageEvent): string[] {
   if (!isRecord(body)) return [];
   const { type, msg_id: _id, in_reply_to: _reply, ...fields } = body;
   const kind = typeof type === "string" ? type : "";
   if (isClient(src))
-    return Object.values(fields).some((field) => isSame(field, wanted)) ? [FROM_CLIENT] : [];
-  const places = new Set<string>();
-  search(wanted, fields, kind, 0, places);
-  return [...places];
+    return Object.values(fields).some((field) => isSame(field, target)) ? [FROM_CLIENT] : [];
+  const locations = new Set<string>();
+  search(target, fields, kind, 0, locations);
+  return [...locations];
 }
 
-/** No place in a message is called so, and whoever asks may know anything. */
+/** Pseudo-location for client requests, which may introduce any value. */
 const FROM_CLIENT = "";
 
 function search(
-  wanted: number | string,
+  target: number | string,
   value: Json,
-  place: string,
+  location: string,
   depth: number,
   found: Set<string>,
 ): void {
-  if (depth > 0 && isSame(value, wanted)) found.add(place);
+  if (depth > 0 && isSame(value, target)) found.add(location);
   if (depth === DEPTH_MAX) return;
   if (isList(value)) {
-    for (const item of value) search(wanted, item, `${place} []`, depth + 1, found);
+    for (const item of value) search(target, item, `${location} []`, depth + 1, found);
   } else if (isRecord(value)) {
     for (const [key, item] of Object.entries(value)) {
-      // Sets are written as the keys of an object, too.
+      // Sets are sometimes encoded as object keys.
       const isNumber = NUMBER.test(key);
-      if (isNumber && (Number(key) === wanted || key === wanted)) found.add(`${place} {}`);
-      search(wanted, item, `${place} ${isNumber ? "{}" : key}`, depth + 1, found);
+      if (isNumber && (Number(key) === target || key === target)) found.add(`${location} {}`);
+      search(target, item, `${location} ${isNumber ? "{}" : key}`, depth + 1, found);
     }
   }
 }
 
 const NUMBER = /^-?\d+$/;
 
-/** Makes a text of a list or an object only when one is looked for: a node's may be as deep as it likes. */
-function isSame(value: Json, wanted: number | string): boolean {
-  if (typeof wanted === "number" || typeof value === "number") return value === wanted;
+/**
+ * Compares by identity. Serializes arrays and objects only if the target is one, since node data
+ * may be arbitrarily deep.
+ */
+function isSame(value: Json, target: number | string): boolean {
+  if (typeof target === "number" || typeof value === "number") return value === target;
   const isNested = isList(value) || isRecord(value);
-  return isNested === NESTED.test(wanted) && identityOf(value) === wanted;
+  return isNested === NESTED.test(target) && identityOf(value) === target;
 }
 
 const NESTED = /^[[{]/;
 
-type Followed = Omit<ValuePath, "isCutShort"> | { readonly wrong: readonly string[] };
+type TraceResult = Omit<ValuePath, "isTruncated"> | { readonly excluded: readonly string[] };
 
-function follow(events: readonly Carried[], wrong: ReadonlySet<string>): Followed {
-  const learned = new Map<string, OpenLearned>();
-  const legs = new Map<string, OpenLeg>();
-  for (const { src, dest, event, atNs, reason, places } of events) {
-    const right = places.filter((place) => !wrong.has(place));
-    if (right.length === 0) continue;
+function trace(events: readonly CarrierEvent[], excluded: ReadonlySet<string>): TraceResult {
+  const learned = new Map<string, MutableReceipt>();
+  const legs = new Map<string, MutableLinkTraffic>();
+  for (const { src, dest, event, atNs, reason, locations } of events) {
+    const candidates = locations.filter((location) => !excluded.has(location));
+    if (candidates.length === 0) continue;
     const knows = isClient(src) || learned.has(src);
-    if (!knows) return { wrong: right };
+    if (!knows) return { excluded: candidates };
     if (event === "received") {
       const before = learned.get(dest);
       if (before === undefined)
@@ -165,26 +178,26 @@ function follow(events: readonly Carried[], wrong: ReadonlySet<string>): Followe
     legs.set(name, leg);
     if (event === "received") leg.received += 1;
     else if (event !== "lost") leg.sent += 1;
-    else if (reason !== undefined) note(leg.lost, reason, atNs);
+    else if (reason !== undefined) recordLoss(leg.lost, reason, atNs);
   }
   return { learned: [...learned.values()], legs: [...legs.values()] };
 }
 
-interface OpenLearned extends Learned {
+interface MutableReceipt extends Receipt {
   readonly arrivalsNs: number[];
 }
 
-interface OpenLeg extends Leg {
+interface MutableLinkTraffic extends LinkTraffic {
   sent: number;
   received: number;
-  readonly lost: OpenLoss[];
+  readonly lost: MutableLoss[];
 }
 
-interface OpenLoss extends Loss {
+interface MutableLoss extends Loss {
   count: number;
 }
 
-function note(lost: OpenLoss[], reason: EnvelopeLossReason, atNs: number): void {
+function recordLoss(lost: MutableLoss[], reason: EnvelopeLossReason, atNs: number): void {
   const known = lost.find((loss) => loss.reason === reason);
   if (known === undefined) lost.push({ reason, count: 1, firstNs: atNs });
   else known.count += 1;

@@ -1,135 +1,143 @@
 /**
- * The path of a value in sentences: how it spread, and why some nodes never got it.
+ * Describes how a value propagated and why some nodes never received it.
  *
  * @module
  */
 import type { Json, Operation } from "../checkers/history.ts";
 import { identityOf, isList } from "../checkers/json_values.ts";
-import { clippedJson } from "../words.ts";
+import { clipJson } from "../format.ts";
 import { secondsOf } from "../clock/clock.ts";
-import { listed, times } from "../../../robots/engine/format.ts";
+import { formatList, times } from "../../../robots/engine/format.ts";
 import type { FaultEvent } from "../network/fault_schedule.ts";
 import { isClient } from "../record/net_tally.ts";
 import type { RunRecord } from "../record/record.ts";
-import type { Leg, Loss, ValuePath } from "./failure_path.ts";
-import { killIn } from "./failure_faults.ts";
+import type { LinkTraffic, Loss, ValuePath } from "./failure_path.ts";
+import { findKill } from "./failure_faults.ts";
 
-/** Senders that one node is told of. */
+/** Maximum number of senders listed per node. */
 const SENDERS_MAX = 6;
-/** Nodes described one by one; the others are like these. */
+/** Maximum number of nodes described individually. */
 const NODES_MAX = 4;
 
-export interface PathFacts {
+export interface PathContext {
   readonly value: Json;
   readonly path: ValuePath;
   readonly record: RunRecord;
   readonly operations: readonly Operation[];
 }
 
-/** None when no client's request held the value. */
-export function pathLines(facts: PathFacts): string[] {
-  const { path, record } = facts;
+/** Describes a value's path. Returns no lines if no client request contained the value. */
+export function pathLines(context: PathContext): string[] {
+  const { path, record } = context;
   const { learned, legs } = path;
   const origins = learned.filter(({ from }) => isClient(from));
   if (origins.length === 0) return [];
   const missing = record.plan.nodes.filter((node) => !learned.some((each) => each.node === node));
   const lines = origins
     .slice(0, NODES_MAX)
-    .map(({ node, from, atNs }) => `${node} had it from its client ${from} at ${secondsOf(atNs)}`);
+    .map(({ node, from, atNs }) => `${node} received it from client ${from} at ${secondsOf(atNs)}`);
   if (legs.length === 0 && missing.length > 0) {
-    const all = record.plan.nodes.length === 1 ? "" : `: ${listed(missing)} never heard of it`;
-    lines.push(`no message from there on shows it as JSON${all}`);
+    const all = record.plan.nodes.length === 1 ? "" : `: ${formatList(missing)} never received it`;
+    lines.push(`no later message contains it as a JSON value${all}`);
   } else {
-    lines.push(...tellings(path), ...missed(missing, facts));
+    lines.push(...forwardingLines(path), ...missingNodeLines(missing, context));
   }
-  lines.push(...lastReads(facts));
-  if (path.isCutShort) lines.push("(there is more, but this is where following it ended)");
+  lines.push(...lastReads(context));
+  if (path.isTruncated) lines.push("(trace truncated at the event limit)");
   return lines;
 }
 
-/** Who brought it to whom: for each node the first message with it that arrived. */
-function tellings({ learned }: ValuePath): string[] {
-  const told = new Map<string, string[]>();
+/** Lists the first delivery to each node, grouped by sender. */
+function forwardingLines({ learned }: ValuePath): string[] {
+  const bySender = new Map<string, string[]>();
   for (const { node, from, atNs } of learned)
     if (!isClient(from))
-      told.set(from, [...(told.get(from) ?? []), `${node} (${secondsOf(atNs)})`]);
-  const lines = [...told].map(([from, nodes]) => `${from} told ${listed(nodes)}`);
+      bySender.set(from, [...(bySender.get(from) ?? []), `${node} (${secondsOf(atNs)})`]);
+  const lines = [...bySender].map(
+    ([from, nodes]) => `${from} forwarded it to ${formatList(nodes)}`,
+  );
   if (lines.length <= NODES_MAX) return lines;
-  return [...lines.slice(0, NODES_MAX), `and ${lines.length - NODES_MAX} others passed it on`];
+  return [...lines.slice(0, NODES_MAX), `and ${lines.length - NODES_MAX} other nodes forwarded it`];
 }
 
-/** Nodes that missed it for the same reasons are told of together. */
-function missed(missing: readonly string[], { path, record }: PathFacts): string[] {
+/** Describes the nodes that never received the value, grouped by cause. */
+function missingNodeLines(missing: readonly string[], { path, record }: PathContext): string[] {
   const byReason = new Map<string, string[]>();
   for (const node of missing) {
     const attempts = path.legs.filter(({ to }) => to === node);
-    const told = attempts.slice(0, SENDERS_MAX).map((leg) => attempt(leg, record.faultEvents));
-    const reason = told.join("; ");
+    const descriptions = attempts
+      .slice(0, SENDERS_MAX)
+      .map((leg) => formatAttempt(leg, record.faultEvents));
+    const reason = descriptions.join("; ");
     byReason.set(reason, [...(byReason.get(reason) ?? []), node]);
   }
   const lines = [...byReason].map(([reason, nodes]) =>
     reason === ""
-      ? `nobody ever told ${listed(nodes)}`
-      : `${listed(nodes)} never got it: ${reason}`,
+      ? `it was never sent to ${formatList(nodes)}`
+      : `${formatList(nodes)} never received it: ${reason}`,
   );
   if (lines.length <= NODES_MAX) return lines;
   const others = [...byReason.values()].slice(NODES_MAX).flat();
-  return [...lines.slice(0, NODES_MAX), `nor did ${listed(others)} get it`];
+  return [...lines.slice(0, NODES_MAX), `${formatList(others)} also never received it`];
 }
 
-function attempt({ from, sent, lost }: Leg, faultEvents: readonly FaultEvent[]): string {
-  const ends = lost.map(
-    (loss) => `${loss.count === sent ? "" : `${loss.count} `}${lossOf(loss, faultEvents)}`,
+function formatAttempt(
+  { from, sent, lost }: LinkTraffic,
+  faultEvents: readonly FaultEvent[],
+): string {
+  const outcomes = lost.map(
+    (loss) => `${loss.count === sent ? "" : `${loss.count} `}${formatLoss(loss, faultEvents)}`,
   );
   const pending = sent - lost.reduce((sum, { count }) => sum + count, 0);
-  if (pending > 0) ends.push(`${pending === sent ? "" : `${pending} `}still on the way at the end`);
-  return `${from} sent it ${times(sent)}, ${ends.join(", ")}`;
+  if (pending > 0)
+    outcomes.push(`${pending === sent ? "" : `${pending} `}still in flight when the run ended`);
+  return `${from} sent it ${times(sent)}, ${outcomes.join(", ")}`;
 }
 
-function lossOf({ reason, count, firstNs }: Loss, faultEvents: readonly FaultEvent[]): string {
+function formatLoss({ reason, count, firstNs }: Loss, faultEvents: readonly FaultEvent[]): string {
   const when = `${count === 1 ? "at" : "first at"} ${secondsOf(firstNs)}`;
   switch (reason) {
     case "loss":
-      return `lost by chance ${when}`;
+      return `randomly dropped ${when}`;
     case "cut": {
-      const cut = faultEvents.findLast(({ f, atNs }) => f === "cut" && atNs <= firstNs);
-      return `cut off ${when}${cut === undefined ? "" : ` (${cut.what})`}`;
+      const partition = faultEvents.findLast(({ f, atNs }) => f === "cut" && atNs <= firstNs);
+      return `dropped by a partition ${when}${partition === undefined ? "" : ` (${partition.what})`}`;
     }
     case "down":
       return `to a node that was down ${when}`;
     default:
-      return `to nobody of that name ${when}`;
+      return `to an unknown receiver ${when}`;
   }
 }
 
-/** The last read of each node, when reads are lists and lack the value. */
-function lastReads({ value, path, record, operations }: PathFacts): string[] {
+/** Describes the nodes whose last read returned an array without the value. */
+function lastReads({ value, path, record, operations }: PathContext): string[] {
   const last = new Map<string, Operation>();
   for (const operation of operations) {
     const node = record.nodeOf.get(operation.process);
     if (node === undefined || operation.f !== "read" || operation.type !== "ok") continue;
     last.set(node, operation);
   }
-  const wanted = identityOf(value);
+  const identity = identityOf(value);
   const lacking = [...last].filter(
-    ([, read]) => isList(read.value) && !read.value.some((each) => identityOf(each) === wanted),
+    ([, read]) => isList(read.value) && !read.value.some((each) => identityOf(each) === identity),
   );
   if (lacking.length === 0) return [];
   const killed: string[] = [];
-  const told = lacking.map(([node, { invokedNs }]) => {
+  const descriptions = lacking.map(([node, { invokedNs }]) => {
     const { arrivalsNs = [] } = path.learned.find((each) => each.node === node) ?? {};
-    const heardNs = arrivalsNs.findLast((atNs) => atNs <= invokedNs);
-    if (heardNs === undefined) return `${node} (${secondsOf(invokedNs)})`;
-    const kill = killIn(node, { fromNs: heardNs, toNs: invokedNs }, record.faultEvents);
-    if (kill === undefined) return `${node} (${secondsOf(invokedNs)}, though it had heard it)`;
-    const again = kill.toNs === Infinity ? "" : ` at ${secondsOf(kill.toNs)}`;
+    const receivedNs = arrivalsNs.findLast((atNs) => atNs <= invokedNs);
+    if (receivedNs === undefined) return `${node} (${secondsOf(invokedNs)})`;
+    const kill = findKill(node, { fromNs: receivedNs, toNs: invokedNs }, record.faultEvents);
+    if (kill === undefined) return `${node} (${secondsOf(invokedNs)}, despite having received it)`;
+    const restartTime = kill.toNs === Infinity ? "" : ` at ${secondsOf(kill.toNs)}`;
     killed.push(
-      `${node} had it, was killed at ${secondsOf(kill.fromNs)} and started again${again} without it`,
+      `${node} received it, was killed at ${secondsOf(kill.fromNs)} and restarted${restartTime} without it`,
     );
     return `${node} (${secondsOf(invokedNs)})`;
   });
   return [
-    `the last read lacks ${clippedJson(value)} at ${listed(told)}`,
+    `${clipJson(value)} is missing from the last read at ${formatList(descriptions)}`,
     ...killed.slice(0, NODES_MAX),
   ];
 }

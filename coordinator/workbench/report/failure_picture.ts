@@ -1,6 +1,6 @@
 /**
- * A picture of operations for a terminal: a row for each process, a bar from invocation to completion.
- * Only the order is to scale: two bars stand above each other exactly when they overlapped.
+ * Draws a text timeline with one row per process and one bar per operation. The axis shows order
+ * rather than duration: two bars share columns if and only if the operations were concurrent.
  *
  * ```text
  * p0 n0  |write 1|  |read 2|
@@ -12,37 +12,37 @@
  */
 import type { Operation } from "../checkers/history.ts";
 
-/** As wide as most terminals, or nearly. */
-export const PICTURE_COLUMNS = 100;
-/** More rows would not be read. */
+/** Default width, which fits most terminals. */
+export const DIAGRAM_COLUMNS = 100;
+/** Maximum number of operations drawn, to keep the diagram readable. */
 const OPERATIONS_MAX = 12;
-/** Texts in bars are cut so that the picture fits, but not further than this. */
+/** Labels are truncated to make the diagram fit, but never below this length. */
 const TEXT_MIN = 6;
 const TEXT_MAX = 60;
 
-/** What stands in the picture. */
-export interface DrawnPicture {
+/** An operation to draw. */
+export interface DiagramEntry {
   readonly operation: Operation;
-  /** What stands in its bar. */
+  /** Label inside the bar. */
   readonly text: string;
 }
 
-/** @param nodeOf The node that each process talks to. */
-export function picture(
-  drawn: readonly DrawnPicture[],
+/** Renders operations as a timeline. @param nodeOf The node that each process is connected to. */
+export function drawDiagram(
+  entries: readonly DiagramEntry[],
   nodeOf: ReadonlyMap<number, string>,
-  columns: number = PICTURE_COLUMNS,
+  columns: number = DIAGRAM_COLUMNS,
 ): string[] {
-  const shown = drawn
+  const visible = entries
     .slice(0, OPERATIONS_MAX)
     .toSorted((a, b) => a.operation.invokedAt - b.operation.invokedAt);
-  if (shown.length === 0) return [];
-  const processes = [...new Set(shown.map(({ operation }) => operation.process))].toSorted(
+  if (visible.length === 0) return [];
+  const processes = [...new Set(visible.map(({ operation }) => operation.process))].toSorted(
     (a, b) => a - b,
   );
   const names = processes.map((each) => `p${each} ${nodeOf.get(each) ?? ""}`.trimEnd());
   const margin = Math.max(...names.map((name) => name.length)) + 2;
-  const bars = fitting(shown, columns - margin);
+  const bars = fitBars(visible, columns - margin);
   return processes.map((each, row) => {
     let line = names[row]!.padEnd(margin);
     for (const { operation, from, text } of bars)
@@ -57,21 +57,21 @@ interface Bar {
   readonly text: string;
 }
 
-/** The bars with as much of their texts as there is room for. */
-function fitting(drawn: readonly DrawnPicture[], columns: number): Bar[] {
+/** Lays out the bars with the longest labels that fit. */
+function fitBars(entries: readonly DiagramEntry[], columns: number): Bar[] {
   for (let textMax = TEXT_MAX; ; textMax--) {
-    const bars = barsOf(drawn, textMax);
+    const bars = barsOf(entries, textMax);
     const width = Math.max(...bars.map(({ from, text }) => from + text.length));
     if (width <= columns || textMax === TEXT_MIN) return bars;
   }
 }
 
-function barsOf(drawn: readonly DrawnPicture[], textMax: number): Bar[] {
-  const texts = drawn.map(({ text }) => clipped(text, textMax));
-  const starts = new Map(drawn.map(({ operation }, at) => [operation.invokedAt, at]));
+function barsOf(entries: readonly DiagramEntry[], textMax: number): Bar[] {
+  const texts = entries.map(({ text }) => truncate(text, textMax));
+  const starts = new Map(entries.map(({ operation }, index) => [operation.invokedAt, index]));
   const ends = new Map<number, number>();
-  for (const [at, { operation }] of drawn.entries())
-    if (isClosed(operation)) ends.set(operation.completedAt, at);
+  for (const [index, { operation }] of entries.entries())
+    if (isClosed(operation)) ends.set(operation.completedAt, index);
   const begins: number[] = [];
   const closes: number[] = [];
   let column = 0;
@@ -85,17 +85,17 @@ function barsOf(drawn: readonly DrawnPicture[], textMax: number): Bar[] {
     column = Math.max(column, begins[ending]! + texts[ending]!.length + 1);
     closes[ending] = column++;
   }
-  return drawn.map(({ operation }, at) => {
-    const from = begins[at]!;
-    const text = texts[at]!;
-    // An operation without completion may take effect at any later time.
-    if (closes[at] === undefined) {
+  return entries.map(({ operation }, index) => {
+    const from = begins[index]!;
+    const text = texts[index]!;
+    // An indeterminate operation may take effect at any later time.
+    if (closes[index] === undefined) {
       const open = `|${text}`.padEnd(column - from, "-");
       return { operation, from, text: `${open}…` };
     }
-    const room = closes[at] - from - 1;
-    const before = Math.floor((room - text.length) / 2);
-    const inside = `${"-".repeat(before)}${text}`.padEnd(room, "-");
+    const width = closes[index] - from - 1;
+    const before = Math.floor((width - text.length) / 2);
+    const inside = `${"-".repeat(before)}${text}`.padEnd(width, "-");
     return { operation, from, text: `|${inside}|` };
   });
 }
@@ -104,6 +104,6 @@ function isClosed({ type, completedAt }: Operation): boolean {
   return type !== "info" && completedAt !== Infinity;
 }
 
-function clipped(text: string, max: number): string {
+function truncate(text: string, max: number): string {
   return text.length <= max ? text : `${text.slice(0, max - 1)}…`;
 }

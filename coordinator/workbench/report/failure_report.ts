@@ -1,5 +1,5 @@
 /**
- * The report of a test as text for a terminal.
+ * Renders the test report for a terminal.
  *
  * @module
  */
@@ -9,11 +9,11 @@ import { reportLines } from "./failure_lines.ts";
 import type { ReportOptions, Tone } from "./failure_lines.ts";
 
 export interface ReportTextOptions extends ReportOptions {
-  /** @default false */
+  /** Whether to use ANSI colors. @default false */
   readonly color?: boolean;
 }
 
-/** The report as text that ends with a line end. */
+/** Returns the report as a newline-terminated string. */
 export function failureReport(outcome: TestOutcome, options: ReportTextOptions = {}): string {
   const lines = reportLines(outcome, options).map(({ text, tone }) => {
     const style = STYLES[tone];

@@ -1,24 +1,28 @@
 /**
- * The figures at the end of a report, a line for each kind.
+ * Builds the summary metrics at the end of a report.
  *
  * @module
  */
 import { isRecord } from "../checkers/json_values.ts";
 import { describeRule } from "../../../robots/faults/describe.ts";
-import { toldExpectation } from "../expectation.ts";
+import { formatExpectation } from "../expectation.ts";
 import { nemesisSchedule } from "../network/fault_schedule.ts";
 import { messagesPerOperation } from "../record/net_tally.ts";
 import type { TestOutcome } from "../record/record.ts";
 import type { NemesisKind, TestPlan } from "../plan.ts";
-import { clipped, figure, msOf, toldTooLate } from "../words.ts";
-import { grouped, percent } from "../../../robots/engine/format.ts";
+import { clip, formatMetric, msOf, formatLateResponse } from "../format.ts";
+import { formatThousands, percent } from "../../../robots/engine/format.ts";
 
-/** Kinds of operations whose latencies are shown: no workload has more. */
+/** Maximum number of operation types whose latencies are shown. */
 const LATENCIES_SHOWN = 5;
-/** What was expected, shown when it was met: who asks for more knows where they stand. */
+/** Maximum number of met expectations shown. */
 const EXPECTATIONS_SHOWN = 6;
 
-/** @param folder Where the files lie. */
+/**
+ * Builds one summary line per metric group.
+ *
+ * @param directory Directory containing the run's files.
+ */
 export function summaryLines(outcome: TestOutcome, directory?: string): string[] {
   const rows: (readonly [label: string, text: string | undefined])[] = [
     ["operations", operations(outcome)],
@@ -28,8 +32,8 @@ export function summaryLines(outcome: TestOutcome, directory?: string): string[]
     ["messages", messages(outcome)],
     ["faults", faults(outcome)],
     ["expected", expected(outcome)],
-    ["bad answers", badAnswers(outcome)],
-    ["too late", tooLate(outcome)],
+    ["bad responses", badResponses(outcome)],
+    ["late response", lateResponse(outcome)],
     ["files", directory],
   ];
   return rows
@@ -43,31 +47,31 @@ function operations({ stats, availability }: TestOutcome): string {
   const { invokedCount, okFraction } = availability;
   if (invokedCount === 0) return "none";
   const { okCount, failCount } = stats;
-  // Those that never ended are open, too.
-  const open = Math.max(stats.infoCount, invokedCount - okCount - failCount);
-  const ends = `${grouped(okCount)} ok, ${grouped(failCount)} failed, ${grouped(open)} open`;
-  return `${ends}; ${percent(okFraction)} available`;
+  // Operations that never completed are also indeterminate.
+  const indeterminate = Math.max(stats.infoCount, invokedCount - okCount - failCount);
+  const outcomes = `${formatThousands(okCount)} ok, ${formatThousands(failCount)} failed, ${formatThousands(indeterminate)} indeterminate`;
+  return `${outcomes}; ${percent(okFraction)} available`;
 }
 
 function latency({ latencies }: TestOutcome): string | undefined {
   const ok = latencies.filter(({ type }) => type === "ok").slice(0, LATENCIES_SHOWN);
   if (ok.length === 0) return undefined;
-  const told = ok.map(
+  const parts = ok.map(
     ({ f, quantilesMs: q }) => `${f} ${msOf(q["0.5"])} / ${msOf(q["0.99"])} / ${msOf(q["1"])}`,
   );
-  return `${told.join(", ")} ms (median / p99 / max)`;
+  return `${parts.join(", ")} ms (median / p99 / max)`;
 }
 
-/** What became of the elements of a set. */
+/** Summarizes the outcomes of a set workload's elements. */
 function elements({ workload: { results } }: TestOutcome): string | undefined {
-  const counts = ["stable", "lost", "stale", "never-read", "duplicated"].map((fate) => {
-    const count = isRecord(results) ? results[`${fate}-count`] : undefined;
-    return { fate, count: typeof count === "number" ? count : 0 };
+  const counts = ["stable", "lost", "stale", "never-read", "duplicated"].map((status) => {
+    const count = isRecord(results) ? results[`${status}-count`] : undefined;
+    return { status, count: typeof count === "number" ? count : 0 };
   });
   if (!isRecord(results) || results["stable-count"] === undefined) return undefined;
   return counts
-    .filter(({ count, fate }) => count > 0 || fate === "stable")
-    .map(({ fate, count }) => `${grouped(count)} ${fate}`)
+    .filter(({ count, status }) => count > 0 || status === "stable")
+    .map(({ status, count }) => `${formatThousands(count)} ${status}`)
     .join(", ");
 }
 
@@ -82,33 +86,35 @@ function messages({ net, record }: TestOutcome): string {
   const { servers, clients } = net;
   const invocations = record.history.filter(({ type }) => type === "invoke").length;
   const rate = messagesPerOperation(servers, invocations);
-  const between = `${grouped(servers.sendCount)} between servers`;
+  const between = `${formatThousands(servers.sendCount)} between servers`;
   const arrived =
     servers.recvCount === servers.sendCount
       ? ""
-      : `, ${grouped(servers.recvCount)} of them arrived`;
-  const each = rate === undefined ? "" : `${figure(rate)} an operation: `;
-  return `${each}${between}${arrived}; ${grouped(clients.sendCount)} with clients`;
+      : `, ${formatThousands(servers.recvCount)} delivered`;
+  const each = rate === undefined ? "" : `${formatMetric(rate)} per operation: `;
+  return `${each}${between}${arrived}; ${formatThousands(clients.sendCount)} with clients`;
 }
 
 function faults({ record: { plan, faultEvents, idleRules } }: TestOutcome): string | undefined {
   const counts = new Map<string, number>();
   for (const { f } of faultEvents)
     if (f === "cut" || f === "kill" || f === "pause") counts.set(f, (counts.get(f) ?? 0) + 1);
-  const told = [...counts].map(([f, count]) => `${count} ${f}${count === 1 ? "" : "s"}`);
+  const parts = [...counts].map(
+    ([f, count]) => `${count} ${f === "cut" ? "partition" : f}${count === 1 ? "" : "s"}`,
+  );
   const idle = new Set(idleRules.map(describeRule));
   for (const rule of plan.faults.rules.map(describeRule))
-    told.push(`${rule}${idle.has(rule) ? " (it never struck)" : ""}`);
-  const late = neverDue(plan).filter((kind) => !counts.has(FAULT_OF[kind]));
+    parts.push(`${rule}${idle.has(rule) ? " (never fired)" : ""}`);
+  const late = unscheduledFaults(plan).filter((kind) => !counts.has(FAULT_OF[kind]));
   if (late.length > 0) {
-    const after = `the first ${late.join(", ")} would have come after the end (--nemesis-interval)`;
-    told.push(`${told.length === 0 ? "none: " : ""}${after}`);
+    const after = `the first ${late.join(", ")} was scheduled after the time limit (see --nemesis-interval)`;
+    parts.push(`${parts.length === 0 ? "none: " : ""}${after}`);
   }
-  return told.length === 0 ? undefined : told.join(", ");
+  return parts.length === 0 ? undefined : parts.join(", ");
 }
 
-/** Kinds of faults that the plan asks for and its time is too short for. */
-function neverDue(plan: TestPlan): NemesisKind[] {
+/** Returns the requested nemesis faults that have no event within the time limit. */
+function unscheduledFaults(plan: TestPlan): NemesisKind[] {
   const planned = new Set(nemesisSchedule(plan).map(({ f }) => f));
   return plan.nemesis.faults.filter((kind) => !planned.has(FAULT_OF[kind]));
 }
@@ -119,21 +125,30 @@ function expected({ expectations }: TestOutcome): string | undefined {
   const met = expectations.filter((each) => each.met).slice(0, EXPECTATIONS_SHOWN);
   if (met.length === 0) return undefined;
   return met
-    .map(({ expectation, actual = 0 }) => `${toldExpectation(expectation)} (${figure(actual)})`)
+    .map(
+      ({ expectation, actual = 0 }) =>
+        `${formatExpectation(expectation)} (${formatMetric(actual)})`,
+    )
     .join(", ");
 }
 
-/** Those that are no complaint. */
-function badAnswers({ record: { badAnswers: all }, complaints }: TestOutcome): string | undefined {
+/** Summarizes malformed responses, unless they are already reported as problems. */
+function badResponses({
+  record: { badResponses: all },
+  problems,
+}: TestOutcome): string | undefined {
   const [first] = all;
-  const isTold = complaints.some(({ anomaly }) => anomaly === "malformed-answer");
-  if (first === undefined || isTold) return undefined;
-  return `${grouped(all.length)}; the first from ${first.node}: ${clipped(first.reason)}`;
+  const isReported = problems.some(({ anomaly }) => anomaly === "malformed-answer");
+  if (first === undefined || isReported) return undefined;
+  return `${formatThousands(all.length)}; the first from ${first.node}: ${clip(first.reason)}`;
 }
 
-/** It matters to whoever runs the nodes under Maelstrom, too; what it has spoilt here is a complaint. */
-function tooLate({ record, complaints }: TestOutcome): string | undefined {
-  const [first] = record.tooLate;
-  const isTold = complaints.some(({ anomaly }) => anomaly === "unread");
-  return first === undefined || isTold ? undefined : toldTooLate(first);
+/**
+ * Warns about a late response, which would break the run under Maelstrom, unless it is already
+ * reported as a problem.
+ */
+function lateResponse({ record, problems }: TestOutcome): string | undefined {
+  const [first] = record.lateResponses;
+  const isReported = problems.some(({ anomaly }) => anomaly === "unread");
+  return first === undefined || isReported ? undefined : formatLateResponse(first);
 }

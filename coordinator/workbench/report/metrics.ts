@@ -1,5 +1,5 @@
 /**
- * The figures of a run that an expectation may name.
+ * Computes the run metrics that expectations can refer to.
  *
  * @module
  */
@@ -11,25 +11,25 @@ import { quantiles } from "../checkers/latency.ts";
 import type { Quantiles } from "../checkers/latency.ts";
 import type { Stats } from "../checkers/stats.ts";
 import { NS_PER_MS, NS_PER_S } from "../clock/clock.ts";
-import { POINTS, SIDES, WORKLOAD } from "../expectation.ts";
-import type { Metrics, NET_FIGURES } from "../expectation.ts";
+import { QUANTILE_KEYS, SIDES, WORKLOAD_PREFIX } from "../expectation.ts";
+import type { Metrics, NET_METRICS } from "../expectation.ts";
 import { messagesPerOperation } from "../record/net_tally.ts";
 import type { NetCounts, NetStats } from "../record/record.ts";
 
-/** What figures are made of. */
-export interface Measured {
+/** Inputs for computing metrics. */
+export interface Measurements {
   readonly history: readonly HistoryEvent[];
   readonly net: NetStats;
   readonly stats: Stats;
   readonly availability: AvailabilityResult;
-  /** As results.json has the workload's. */
+  /** The workload's section of results.json. */
   readonly results: Json;
-  /** Operations whose latency says nothing about the nodes. */
-  readonly unjudged: readonly string[];
+  /** Operation types excluded from latency metrics. */
+  readonly unchecked: readonly string[];
 }
 
-/** The figures of a run. */
-export function metricsOf(measured: Measured): Metrics {
+/** Returns a lookup function for a run's metrics. */
+export function metricsOf(measured: Measurements): Metrics {
   const { net, stats, availability, history, results } = measured;
   const invocations = history.filter(({ type }) => type === "invoke").length;
   const latencies = operationLatencies(measured);
@@ -37,32 +37,34 @@ export function metricsOf(measured: Measured): Metrics {
     if (metric === "availability") return availability.okFraction;
     if (metric === "ok-count") return stats.okCount;
     if (metric === "rate") return rateOf(history);
-    if (metric.startsWith(WORKLOAD)) return numberIn(results, metric.slice(WORKLOAD.length));
+    if (metric.startsWith(WORKLOAD_PREFIX))
+      return numberIn(results, metric.slice(WORKLOAD_PREFIX.length));
     const [first = "", second = ""] = metric.split(".");
-    if (isPoint(first)) return numberIn(fieldOf(results, "stable-latencies"), POINTS[first]);
-    if (first === "latency" && isPoint(second)) return latencies?.[POINTS[second]];
+    if (isQuantile(first))
+      return numberIn(fieldOf(results, "stable-latencies"), QUANTILE_KEYS[first]);
+    if (first === "latency" && isQuantile(second)) return latencies?.[QUANTILE_KEYS[second]];
     const side = SIDES.find((each) => each === first);
-    if (side === undefined || !isNetFigure(second)) return undefined;
-    return NET_FIGURE[second](net[side], invocations);
+    if (side === undefined || !isNetMetric(second)) return undefined;
+    return NET_METRIC_READERS[second](net[side], invocations);
   };
 }
 
-const NET_FIGURE = {
+const NET_METRIC_READERS = {
   "msgs-per-op": messagesPerOperation,
   "msg-count": ({ msgCount }: NetCounts) => msgCount,
   "send-count": ({ sendCount }: NetCounts) => sendCount,
   "recv-count": ({ recvCount }: NetCounts) => recvCount,
 } satisfies Record<
-  (typeof NET_FIGURES)[number],
+  (typeof NET_METRICS)[number],
   (counts: NetCounts, invocations: number) => number | undefined
 >;
 
-function isNetFigure(name: string): name is keyof typeof NET_FIGURE {
-  return Object.hasOwn(NET_FIGURE, name);
+function isNetMetric(name: string): name is keyof typeof NET_METRIC_READERS {
+  return Object.hasOwn(NET_METRIC_READERS, name);
 }
 
-function isPoint(name: string): name is keyof typeof POINTS {
-  return Object.hasOwn(POINTS, name);
+function isQuantile(name: string): name is keyof typeof QUANTILE_KEYS {
+  return Object.hasOwn(QUANTILE_KEYS, name);
 }
 
 function fieldOf(value: Json | undefined, name: string): Json | undefined {
@@ -74,9 +76,9 @@ function numberIn(value: Json | undefined, name: string): number | undefined {
   return typeof field === "number" ? field : undefined;
 }
 
-function operationLatencies({ history, unjudged }: Measured): Quantiles | undefined {
+function operationLatencies({ history, unchecked }: Measurements): Quantiles | undefined {
   const ended = operationsOf(history).filter(
-    ({ f, completedNs }) => completedNs !== Infinity && !unjudged.includes(f),
+    ({ f, completedNs }) => completedNs !== Infinity && !unchecked.includes(f),
   );
   return quantiles(
     ended.map(({ invokedNs, completedNs }) => (completedNs - invokedNs) / NS_PER_MS),

@@ -1,5 +1,6 @@
 /**
- * What results.json holds: the fields of Maelstrom's, with its names, and ours besides.
+ * Builds results.json, which has Maelstrom's fields under their original names plus
+ * hearsay-specific fields.
  *
  * @module
  */
@@ -12,18 +13,18 @@ import { messagesPerOperation } from "../record/net_tally.ts";
 import type { NetCounts, NetStats, RunRecord, TestOutcome } from "../record/record.ts";
 import type { Anomaly } from "../workload.ts";
 
-/** Reports of one kind that are written: who needs more of them has the record. */
+/** Maximum number of entries written per list. The run record has the rest. */
 const LISTED_MAX = 64;
 
 /**
- * The results of a run. Times are nanoseconds since it began, as in the history; latencies are
- * milliseconds.
+ * Returns the contents of results.json. Times are in nanoseconds since the start of the run, and
+ * latencies are in milliseconds.
  *
- * @param version Of this program.
+ * @param version The hearsay version.
  */
 export function resultsOf(outcome: Omit<TestOutcome, "results">, version: string): Json {
   const { valid, record, workload, net, stats, availability, latencies, expectations } = outcome;
-  const { plan, history, crashes, badOutput, badAnswers, tooLate, faultEvents } = record;
+  const { plan, history, crashes, badOutput, badResponses, lateResponses, faultEvents } = record;
   const invocations = history.filter(({ type }) => type === "invoke").length;
   return {
     "valid?": valid,
@@ -41,7 +42,7 @@ export function resultsOf(outcome: Omit<TestOutcome, "results">, version: string
       "valid?": true,
     },
     timeline: { "valid?": true },
-    complaints: outcome.complaints.slice(0, LISTED_MAX).map(complaintOf),
+    complaints: outcome.problems.slice(0, LISTED_MAX).map(problemOf),
     expectations: expectations.map(expectationOf),
     latencies: latencies.map(latenciesOf),
     faults: faultEvents.map(({ atNs, f, what }) => ({ time: atNs, f, value: what })),
@@ -56,14 +57,21 @@ export function resultsOf(outcome: Omit<TestOutcome, "results">, version: string
       .slice(0, LISTED_MAX)
       .map(({ node, atNs, line, text, reason }) => ({ node, time: atNs, line, text, reason })),
     "bad-output-count": badOutput.length,
-    "bad-answers": badAnswers
+    "bad-answers": badResponses
       .slice(0, LISTED_MAX)
-      .map(({ atNs, ...rest }) => ({ time: atNs, ...rest })),
-    "bad-answer-count": badAnswers.length,
-    "too-late": tooLate
+      .map(({ atNs, node, event, request, response, reason }) => ({
+        time: atNs,
+        node,
+        event,
+        request,
+        answer: response,
+        reason,
+      })),
+    "bad-answer-count": badResponses.length,
+    "too-late": lateResponses
       .slice(0, LISTED_MAX)
       .map(({ atNs, node, client }) => ({ time: atNs, node, client })),
-    ...brokenOf(record),
+    ...abortFields(record),
     judgement: plan.judgement,
     seed: plan.seed,
     hearsay: version,
@@ -71,7 +79,8 @@ export function resultsOf(outcome: Omit<TestOutcome, "results">, version: string
 }
 
 /**
- * A number with as few digits as a 32-bit float needs, as Maelstrom prints its fractions.
+ * Rounds to the shortest decimal that identifies the same 32-bit float, which is how Maelstrom
+ * prints fractions.
  *
  * @example
  * ```ts
@@ -88,7 +97,7 @@ export function asFloat32(value: number): number {
   return float;
 }
 
-/** So many digits tell any two 32-bit floats apart. */
+/** Enough significant digits to distinguish any two 32-bit floats. */
 const FLOAT32_DIGITS = 10;
 
 function statsOf({ byF, ...all }: Stats): Json {
@@ -132,7 +141,7 @@ function netCountsOf({ sendCount, recvCount, msgCount }: NetCounts): Record<stri
   return { "send-count": sendCount, "recv-count": recvCount, "msg-count": msgCount };
 }
 
-function complaintOf({ anomaly, what, events, value }: Anomaly): Json {
+function problemOf({ anomaly, what, events, value }: Anomaly): Json {
   return { anomaly, what, events, ...(value === undefined ? {} : { value }) };
 }
 
@@ -145,6 +154,6 @@ function latenciesOf({ f, type, count, quantilesMs }: Latencies): Json {
   return { f, type, count, quantiles: quantilesMs };
 }
 
-function brokenOf({ broken }: RunRecord): { readonly broken?: string } {
-  return broken === undefined ? {} : { broken };
+function abortFields({ abortReason }: RunRecord): { readonly broken?: string } {
+  return abortReason === undefined ? {} : { broken: abortReason };
 }

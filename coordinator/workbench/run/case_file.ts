@@ -1,16 +1,14 @@
 /**
- * Replay files of failed tests: everything that is needed to see one again with the same module.
+ * Schema of case.json, which contains everything needed to replay a failure with the same module.
  *
  * @module
  */
 import { z } from "zod";
-import { isObject } from "../../../robots/engine/json.ts";
 import { planSchema } from "../../../robots/faults/plan_schema.ts";
 import type { Json } from "../checkers/history.ts";
 import { MODELS } from "../checkers/transactions/models.ts";
 import { replayFormat } from "../../simulator/experiment/replay_file.ts";
 import {
-  badLinks,
   DELIVERIES,
   FAULT_KINDS,
   LATENCY_DISTRIBUTIONS,
@@ -18,12 +16,12 @@ import {
   TOPOLOGIES,
   WORKLOADS,
 } from "../plan.ts";
-import type { Script } from "./conduct.ts";
+import type { Script } from "./execute.ts";
 
-/** The text was JSON, so whatever there is is a value of it. */
+/** The input was parsed from JSON, so any defined value is valid. */
 const json = z.custom<Json>((value) => value !== undefined, "a value");
 const positive = z.number().positive();
-const share = z.number().min(0).max(1);
+const fraction = z.number().min(0).max(1);
 const count = z.int().positive();
 
 const planFields = z.strictObject({
@@ -38,12 +36,11 @@ const planFields = z.strictObject({
     meanMs: z.number().min(0),
     distribution: z.enum(LATENCY_DISTRIBUTIONS),
   }),
-  // Cases of earlier versions were delivered so.
-  delivery: z.enum(DELIVERIES).default("exact"),
+  delivery: z.enum(DELIVERIES),
   faults: planSchema,
   nemesis: z.strictObject({ faults: z.array(z.enum(FAULT_KINDS)), intervalMs: positive }),
   topology: z.enum(TOPOLOGIES),
-  availability: z.union([share, z.literal("total")]).optional(),
+  availability: z.union([fraction, z.literal("total")]).optional(),
   consistencyModels: z.array(z.enum(MODELS)),
   keyCount: count.optional(),
   maxTxnLength: count,
@@ -58,7 +55,7 @@ const planFields = z.strictObject({
   ),
 });
 
-/** In a file what is not set is left out. */
+/** Restores the undefined fields that JSON serialization omits. */
 const plan: z.ZodType<TestPlan> = planFields.transform((given) => ({
   ...given,
   availability: given.availability,
@@ -90,25 +87,11 @@ const script: z.ZodType<Script> = z.strictObject({
 });
 
 export const TEST_REPLAY = replayFormat("test", {
-  /** Relative to the file. */
+  /** Module path, relative to the replay file. */
   module: z.string(),
   anomaly: z.string(),
-  plan: z.preprocess(withFaults, plan),
-  script: z.preprocess(withFaultEvents, script),
+  plan,
+  script,
 });
 
 export type TestReplay = z.infer<typeof TEST_REPLAY.schema>;
-
-/** Plans of the first version had two numbers for faults. */
-function withFaults(given: unknown): unknown {
-  if (!isObject(given) || "faults" in given) return given;
-  const { loss, duplicate, ...rest } = given;
-  return { ...rest, faults: badLinks(Number(loss), Number(duplicate)) };
-}
-
-/** Scripts of the first version called them so. */
-function withFaultEvents(given: unknown): unknown {
-  if (!isObject(given) || !("strikes" in given)) return given;
-  const { strikes, ...rest } = given;
-  return { ...rest, faultEvents: strikes };
-}

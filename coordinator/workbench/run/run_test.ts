@@ -1,17 +1,20 @@
 /**
- * One test, from a plan to a verdict: a module in virtual time, or a program in real time.
+ * Runs and checks one test, using either a module in virtual time or a program in real time.
  *
  * @module
  */
 import type { NodeProgram } from "../../../robots/node/node.ts";
 import { VERSION } from "../../../robots/platform/version.ts";
 import type { Clock } from "../clock/clock.ts";
-import { conduct, type Script, type Watcher } from "./conduct.ts";
+import { executeTest, type Script, type Watcher } from "./execute.ts";
 import type { NetworkJournal } from "../network/envelope.ts";
-import { withChance, withoutChance } from "../../simulator/world/forbid_nondeterminism.ts";
-import type { HostMaker } from "../nodes/node_host.ts";
-import { judge } from "../report/judge.ts";
-import { joined } from "../record/journals.ts";
+import {
+  allowNondeterminism,
+  runDeterministicallyAsync,
+} from "../../simulator/world/forbid_nondeterminism.ts";
+import type { HostFactory } from "../nodes/node_host.ts";
+import { checkRun } from "../report/verdict.ts";
+import { combineJournals } from "../record/journals.ts";
 import { moduleHost } from "../nodes/module_host.ts";
 import { NetTally } from "../record/net_tally.ts";
 import type { TestPlan } from "../plan.ts";
@@ -20,20 +23,20 @@ import { TraceJournal } from "../record/trace.ts";
 import { VirtualClock } from "../clock/virtual_clock.ts";
 import { workloadOf } from "../workloads/registry.ts";
 
-/** What comes of a test. */
-export interface Tested {
+/** Result of running a test. */
+export interface TestResult {
   readonly outcome: TestOutcome;
-  /** How it could be run again piece by piece. */
+  /** Script that replays the run. */
   readonly script: Script;
-  /** Equal for equal runs. */
+  /** Trace hash, which is equal for identical runs. */
   readonly trace: string;
 }
 
 export interface TestOptions {
   readonly plan: TestPlan;
-  /** Instead of what the plan would draw. */
+  /** Replays these operations and faults instead of generating them from the plan. */
   readonly script?: Script;
-  /** Hear of messages, besides those that count them. */
+  /** Additional observers of network events. */
   readonly journals?: readonly NetworkJournal[];
   readonly signal?: AbortSignal;
   readonly watch?: Watcher;
@@ -41,11 +44,11 @@ export interface TestOptions {
 
 export interface VirtualTestOptions extends TestOptions {
   readonly program: NodeProgram;
-  /** Hears the lines that nodes write for people. */
+  /** Called with each line that a node logs. */
   readonly log?: (node: string, line: string) => void;
-  /** Told which node does something, before it does. */
+  /** Called with a node's name before its code runs. */
   readonly acting?: (node: string) => void;
-  /** Called now and then with the virtual time, on a run that takes a while. */
+  /** Called periodically with the virtual time during long runs. */
   readonly progress?: (nowNs: number) => void;
 }
 
@@ -64,9 +67,9 @@ export interface VirtualTestOptions extends TestOptions {
  * console.log(outcome.valid); // true
  * ```
  */
-export async function testInVirtualTime(options: VirtualTestOptions): Promise<Tested> {
+export async function testInVirtualTime(options: VirtualTestOptions): Promise<TestResult> {
   const { plan, program, log, acting, progress } = options;
-  const clock = new VirtualClock((nowNs) => withChance(() => progress?.(nowNs)));
+  const clock = new VirtualClock((nowNs) => allowNondeterminism(() => progress?.(nowNs)));
   const { seed, args } = plan;
   const host = moduleHost({
     program,
@@ -76,28 +79,33 @@ export async function testInVirtualTime(options: VirtualTestOptions): Promise<Te
     ...(log === undefined ? {} : { log }),
     ...(acting === undefined ? {} : { acting }),
   });
-  return withoutChance(() => clock.run(() => test(options, clock, host)));
+  return runDeterministicallyAsync(() => clock.run(() => test(options, clock, host)));
 }
 
-/** Tests whatever lives in `host`, by that clock. */
-export async function test(options: TestOptions, clock: Clock, host: HostMaker): Promise<Tested> {
+/** Tests the nodes provided by `host`, using the given clock. */
+export async function test(
+  options: TestOptions,
+  clock: Clock,
+  host: HostFactory,
+): Promise<TestResult> {
   const { plan, journals = [], script, signal, watch } = options;
   const workload = workloadOf(plan);
   const net = new NetTally();
   const trace = new TraceJournal();
-  const { record, script: played } = await conduct({
+  const { record, script: recorded } = await executeTest({
     plan,
     clock,
     host,
     workload,
-    journal: joined([net, trace, ...journals]),
+    journal: combineJournals([net, trace, ...journals]),
     ...(script === undefined ? {} : { script }),
     ...(signal === undefined ? {} : { signal }),
     ...(watch === undefined ? {} : { watch }),
   });
+  watch?.phase?.("checking");
   return {
-    outcome: judge(record, net.stats(), workload, VERSION),
-    script: played,
+    outcome: checkRun(record, net.stats(), workload, VERSION),
+    script: recorded,
     trace: trace.text,
   };
 }

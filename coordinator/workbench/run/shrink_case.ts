@@ -1,6 +1,6 @@
 /**
- * From a test that failed to the smallest one found that fails in the same way: no more faults,
- * operations, loss and latency than it takes. Only in virtual time, where a test can be run again.
+ * Shrinks a failed test by removing faults, operations, loss and latency while it still fails with
+ * the same anomaly. Requires virtual time, where runs are reproducible.
  *
  * @module
  */
@@ -8,34 +8,34 @@ import type { NodeProgram } from "../../../robots/node/node.ts";
 import type { Rule } from "../../../robots/faults/plan.ts";
 import {
   firstThatFails,
-  minimal,
+  minimize,
   type Trials,
 } from "../../simulator/experiment/delta_debugging.ts";
 import {
-  answeredLater,
+  driveAsync,
   type Shrunk,
-  shrinking,
+  searchSmaller,
   type ShrinkOptions,
 } from "../../simulator/experiment/shrinking.ts";
 import { simplerRules } from "../../simulator/experiment/simpler_rules.ts";
 import { NS_PER_MS } from "../clock/clock.ts";
-import type { Script } from "./conduct.ts";
+import type { Script } from "./execute.ts";
 import type { TestPlan } from "../plan.ts";
-import { type Tested, testInVirtualTime } from "./run_test.ts";
+import { type TestResult, testInVirtualTime } from "./run_test.ts";
 
-/** Tests that are run for one shrinking: some ten seconds for a test of twenty. */
-export const TRIALS_MAX = 400;
+/** Maximum number of runs per shrink, about ten seconds of work for a 20-second test. */
+const TRIALS_MAX = 400;
 
-/** All that is needed to see a failure again. */
+/** Inputs needed to reproduce a failure. */
 export interface TestCase {
   readonly plan: TestPlan;
   readonly script: Script;
 }
 
-/** A case and how it failed. */
+/** A test case and its failing result. */
 interface FailedCase {
   readonly case: TestCase;
-  readonly tested: Tested;
+  readonly tested: TestResult;
 }
 
 export type ShrunkCase = Shrunk<FailedCase>;
@@ -44,23 +44,23 @@ export interface CaseShrinkOptions extends Partial<ShrinkOptions<FailedCase>> {
   readonly program: NodeProgram;
 }
 
-/** The anomaly by which a failure is known again: the first that is complained about. */
-export function anomalyOf({ outcome }: Tested): string | undefined {
-  return outcome.valid === true ? undefined : (outcome.complaints[0]?.anomaly ?? "unknown");
+/** Returns the first reported anomaly, which identifies the failure during shrinking. */
+export function anomalyOf({ outcome }: TestResult): string | undefined {
+  return outcome.valid === true ? undefined : (outcome.problems[0]?.anomaly ?? "unknown");
 }
 
-/** Shrinks a failed test. What it returns fails as `tested` did. */
+/** Shrinks a failed test. The returned case fails with the same anomaly as `failed`. */
 export async function shrink(
-  failed: Tested,
+  failed: TestResult,
   { program, ...options }: CaseShrinkOptions,
 ): Promise<ShrunkCase> {
   const { plan } = failed.outcome.record;
-  // The nemesis' events are in the script.
+  // Disable the nemesis, since its events are already in the script.
   const nemesis = { ...plan.nemesis, faults: [] };
-  const whole: TestCase = { plan: { ...plan, nemesis }, script: failed.script };
+  const original: TestCase = { plan: { ...plan, nemesis }, script: failed.script };
   const limits = { attemptsMax: TRIALS_MAX, ...options };
-  const search = shrinking({ case: whole, tested: failed }, trialsFrom, limits);
-  return answeredLater(search, async (smaller) => {
+  const search = searchSmaller({ case: original, tested: failed }, trialsFrom, limits);
+  return driveAsync(search, async (smaller) => {
     const tested = await testInVirtualTime({ ...smaller, program });
     return anomalyOf(tested) === anomalyOf(failed) ? { case: smaller, tested } : undefined;
   });
@@ -79,13 +79,13 @@ function* trialsFrom(best: () => FailedCase): Trials<TestCase> {
     return { plan, script: { ...script, ...change } };
   };
   const fewerFaults = (): Trials<TestCase, unknown> =>
-    minimal(best().case.script.faultEvents, (faultEvents) => [withScript({ faultEvents })]);
+    minimize(best().case.script.faultEvents, (faultEvents) => [withScript({ faultEvents })]);
   yield* endEarlier(best);
-  yield* minimal(rulesOf(), (rules) => [withRules(rules)]);
-  // First of all they must strike whatever operations are left.
+  yield* minimize(rulesOf(), (rules) => [withRules(rules)]);
+  // Simplify the rules first so that they still affect whichever operations remain.
   yield* simplerRules(rulesOf, () => best().case.plan.timeLimitMs, withRules);
   yield* fewerFaults();
-  yield* minimal(best().case.script.operations, (operations) => [withScript({ operations })]);
+  yield* minimize(best().case.script.operations, (operations) => [withScript({ operations })]);
   yield* endEarlier(best);
   yield* fewerFaults();
   yield* simplerRules(rulesOf, () => best().case.plan.timeLimitMs, withRules);
@@ -93,15 +93,15 @@ function* trialsFrom(best: () => FailedCase): Trials<TestCase> {
   yield withPlan({ delivery: "exact" });
 }
 
-/** Nothing after the last thing that the first complaint is about. */
+/** Tries ending the test right after its last operation, then at fractions of that time. */
 function* endEarlier(best: () => FailedCase): Trials<TestCase> {
   const { plan, script } = best().case;
   const lastNs = Math.max(0, ...script.operations.map(({ atNs }) => atNs));
   yield { plan: { ...plan, timeLimitMs: Math.ceil(lastNs / NS_PER_MS) + 1 }, script };
   const { plan: now, script: all } = best().case;
   yield* firstThatFails(
-    [0.125, 0.25, 0.5, 0.75].map((share) => {
-      const endNs = Math.round(lastNs * share);
+    [0.125, 0.25, 0.5, 0.75].map((fraction) => {
+      const endNs = Math.round(lastNs * fraction);
       const operations = all.operations.filter(({ atNs }) => atNs < endNs);
       const faultEvents = all.faultEvents.filter(({ atNs }) => atNs < endNs);
       const timeLimitMs = Math.ceil(endNs / NS_PER_MS) + 1;

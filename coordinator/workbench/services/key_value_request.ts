@@ -1,11 +1,10 @@
 /**
- * Requests that Maelstrom's key-value stores know, and what they do to one key. All three stores do
- * the same to a key (`PersistentKV` in src/maelstrom/service.clj of jepsen-io/maelstrom); they differ
- * in which state of it they take.
+ * Parses key-value requests and applies them to a single key. All three stores share these
+ * semantics (`PersistentKV` in src/maelstrom/service.clj of jepsen-io/maelstrom) and differ only in
+ * which version of the key they use.
  *
- * Keys and values are any JSON. Keys are told apart, and values compared, as JSON: `1` is not `"1"`,
- * `null` is a key, and the order of an object's fields does not matter. `1` and `1.0` are one, unlike
- * in Maelstrom.
+ * Keys and values may be any JSON and are compared structurally: `1` differs from `"1"`, `null` is
+ * a valid key, and field order is ignored. Unlike in Maelstrom, `1` equals `1.0`.
  *
  * @module
  */
@@ -16,13 +15,13 @@ import type { Json } from "../checkers/history.ts";
 import { identityOf, same } from "../checkers/json_values.ts";
 import { errorContent } from "./service.ts";
 
-/** Equal for equal keys. */
+/** Canonical form of a JSON key, usable as a Map key. */
 export type Key = number | string;
 
-/** What a request does to its key. */
+/** Result of applying a request to its key. */
 export interface KeyValueStep {
-  readonly answer: Content;
-  /** What the key has from now on, also when it is what it had. None: it stays as it is. */
+  readonly response: Content;
+  /** The value written, which may equal the old value. Absent if nothing was written. */
   readonly next?: Json;
 }
 
@@ -30,49 +29,53 @@ export type KeyValueRequest =
   | {
       readonly kind: "valid";
       readonly key: Key;
-      /** @param current What the key has; undefined when it does not exist. */
+      /**
+       * Applies the request.
+       *
+       * @param current The key's value, or `undefined` if the key does not exist.
+       */
       readonly step: (current: Json | undefined) => KeyValueStep;
     }
-  | { readonly kind: "refused"; readonly answer: Content };
+  | { readonly kind: "refused"; readonly response: Content };
 
 const TYPES: readonly string[] = ["read", "write", "cas"];
 
 /**
- * Reads a request. A value that is missing is null, as in Maelstrom: many libraries leave out what is
- * empty. What is no request of a store is refused: 10 (not-supported) for another type, which Maelstrom
- * never answers, and 12 (malformed-request) for one without a key, where Maelstrom takes null.
+ * Parses a request. Missing values default to null, as in Maelstrom, because many libraries omit
+ * empty fields. An unknown type gets error 10 (not-supported), whereas Maelstrom never responds. A
+ * missing key gets error 12 (malformed-request), whereas Maelstrom uses null.
  *
  * @example
  * ```ts
  * import { keyValueRequest } from "./key_value_request.ts";
  * const body = { type: "cas", key: "x", from: 1, to: 2 };
  * const request = keyValueRequest({ src: "n0", dest: "lin-kv", body });
- * if (request.kind === "valid") console.log(request.step(1)); // { answer: { type: 'cas_ok' }, next: 2 }
+ * if (request.kind === "valid") console.log(request.step(1)); // { response: { type: 'cas_ok' }, next: 2 }
  * ```
  */
 export function keyValueRequest({ body }: Message): KeyValueRequest {
   const { type } = body;
   if (!TYPES.includes(type)) {
-    const text = `cannot answer because a key-value store knows only read, write and cas: got ${quote(type)}`;
-    return { kind: "refused", answer: errorContent("not-supported", text) };
+    const text = `request type must be read, write or cas, got ${quote(type)}`;
+    return { kind: "refused", response: errorContent("not-supported", text) };
   }
   if (body["key"] === undefined) {
-    const text = `cannot ${type} because the request must have a key: got none`;
-    return { kind: "refused", answer: errorContent("malformed-request", text) };
+    const text = `cannot ${type}: request has no key`;
+    return { kind: "refused", response: errorContent("malformed-request", text) };
   }
-  // A body came as JSON, so that its fields are.
+  // The body was parsed from JSON, so the cast is safe.
   const fields = body as Readonly<Record<string, Json>>;
   const { key, value = null, from = null, to = null, create_if_not_exists: create } = fields;
   const step = (current: Json | undefined): KeyValueStep => {
     if (type === "read") return read(current);
-    if (type === "write") return { answer: { type: "write_ok" }, next: value };
+    if (type === "write") return { response: { type: "write_ok" }, next: value };
     return compareAndSet(current, from, to, (create ?? false) !== false);
   };
   return { kind: "valid", key: identityOf(key!), step };
 }
 
 function read(current: Json | undefined): KeyValueStep {
-  return { answer: current === undefined ? missing() : { type: "read_ok", value: current } };
+  return { response: current === undefined ? missing() : { type: "read_ok", value: current } };
 }
 
 function compareAndSet(
@@ -82,10 +85,10 @@ function compareAndSet(
   create: boolean,
 ): KeyValueStep {
   if (current === undefined ? create : same(current, from))
-    return { answer: { type: "cas_ok" }, next: to };
-  if (current === undefined) return { answer: missing() };
+    return { response: { type: "cas_ok" }, next: to };
+  if (current === undefined) return { response: missing() };
   const text = `current value ${quote(current)} is not ${quote(from)}`;
-  return { answer: errorContent("precondition-failed", text) };
+  return { response: errorContent("precondition-failed", text) };
 }
 
 function missing(): Content {

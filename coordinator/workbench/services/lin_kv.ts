@@ -1,6 +1,6 @@
 /**
  * `lin-kv`: a linearizable key-value store (`Linearizable` in src/maelstrom/service.clj of
- * jepsen-io/maelstrom). An operation happens the moment its request arrives.
+ * jepsen-io/maelstrom). Each operation takes effect when its request arrives.
  *
  * @module
  */
@@ -13,11 +13,11 @@ import type { Service } from "./service.ts";
 export class LinKv implements Service {
   readonly #values = new Map<Key, Json>();
 
-  answer(message: Message): Content {
+  handle(message: Message): Content {
     const request = keyValueRequest(message);
-    if (request.kind === "refused") return request.answer;
-    const { answer, next } = request.step(this.#values.get(request.key));
+    if (request.kind === "refused") return request.response;
+    const { response, next } = request.step(this.#values.get(request.key));
     if (next !== undefined) this.#values.set(request.key, next);
-    return answer;
+    return response;
   }
 }

@@ -1,5 +1,5 @@
 /**
- * `lin-tso`: gives timestamps, whole numbers from 0 that are used once each and always go up
+ * `lin-tso`: a timestamp oracle that issues strictly increasing integers starting at 0
  * (`PersistentTSO` in src/maelstrom/service.clj of jepsen-io/maelstrom).
  *
  * @module
@@ -12,9 +12,9 @@ import { errorContent, type Service } from "./service.ts";
 export class LinTso implements Service {
   #next = 0;
 
-  answer({ body }: Message): Content {
+  handle({ body }: Message): Content {
     if (body.type === "ts") return { type: "ts_ok", ts: this.#next++ };
-    const text = `cannot answer because lin-tso knows ts: got ${stringifyJson(body.type)}`;
+    const text = `request type must be ts, got ${stringifyJson(body.type)}`;
     return errorContent("not-supported", text);
   }
 }

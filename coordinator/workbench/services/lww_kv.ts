@@ -1,14 +1,14 @@
 /**
- * `lww-kv`: a key-value store of several replicas, where the last write wins (`LWWKV` and `Eventual`
- * in src/maelstrom/service.clj of jepsen-io/maelstrom). Each request is answered by one replica drawn
- * at random, which knows nothing of the others: clients see values come and go, and of two writes to
- * a key one may vanish. Before each request a replica drawn at random tells another one, or itself,
- * all it has, so that they agree sooner or later, but only as long as somebody asks.
+ * `lww-kv`: a replicated last-write-wins key-value store (`LWWKV` and `Eventual` in
+ * src/maelstrom/service.clj of jepsen-io/maelstrom). A random replica serves each request without
+ * coordination, so reads may be stale and concurrent writes may be lost. Before each request, one
+ * random replica is merged into another (possibly itself), so replicas converge only while requests
+ * keep arriving.
  *
- * "Last" is a Lamport time. At the same time the one that tells wins.
+ * Writes are ordered by Lamport timestamp. On a tie, the source of the merge wins.
  *
- * Maelstrom's documents speak of five replicas, its program has two. Its documents say that requests
- * are those of the other stores, its program does not know `create_if_not_exists` here; this one does.
+ * Maelstrom documents five replicas but implements two. It also documents `create_if_not_exists`
+ * for this store but ignores it. This implementation supports it.
  *
  * @module
  */
@@ -19,7 +19,7 @@ import type { Json } from "../checkers/history.ts";
 import { type Key, keyValueRequest } from "./key_value_request.ts";
 import type { Service } from "./service.ts";
 
-/** As Maelstrom's program has it. */
+/** Matches Maelstrom's implementation. */
 const REPLICAS = 2;
 
 interface Entry {
@@ -32,14 +32,14 @@ interface Replica {
   /** Lamport time of the next write. */
   clock: number;
   readonly entries: Map<Key, Entry>;
-  /** By replica: where it may differ from this one. Each pair shares one set. */
+  /** Keys that may differ between this replica and each other replica. Each pair shares one set. */
   readonly differing: Map<Replica, Set<Key>>;
 }
 
 export class LwwKv implements Service {
   readonly #replicas: readonly Replica[];
 
-  /** @param replicas How many, at least 1. */
+  /** @param replicas Number of replicas, at least 1. */
   constructor(replicas: number = REPLICAS) {
     this.#replicas = Array.from({ length: replicas }, () => ({
       clock: 0,
@@ -55,39 +55,39 @@ export class LwwKv implements Service {
     }
   }
 
-  answer(message: Message, random: Random): Content {
+  handle(message: Message, random: Random): Content {
     const request = keyValueRequest(message);
-    if (request.kind === "refused") return request.answer;
+    if (request.kind === "refused") return request.response;
     const { key, step } = request;
-    const from = this.#draw(random);
-    const to = this.#draw(random);
-    if (from !== to) tell(from, to);
-    const replica = this.#draw(random);
-    const { answer, next } = step(replica.entries.get(key)?.value);
+    const from = this.#randomReplica(random);
+    const to = this.#randomReplica(random);
+    if (from !== to) merge(from, to);
+    const replica = this.#randomReplica(random);
+    const { response, next } = step(replica.entries.get(key)?.value);
     if (next !== undefined) {
       replica.entries.set(key, { at: replica.clock, value: next });
       replica.clock += 1;
       for (const differing of replica.differing.values()) differing.add(key);
     }
-    return answer;
+    return response;
   }
 
-  #draw(random: Random): Replica {
+  #randomReplica(random: Random): Replica {
     return this.#replicas[randomBelow(random, this.#replicas.length)]!;
   }
 }
 
-/** Merges all that `from` has into `to`. It looks only where they may differ. */
-function tell(from: Replica, to: Replica): void {
+/** Merges `from` into `to`, visiting only keys that may differ. */
+function merge(from: Replica, to: Replica): void {
   to.clock = Math.max(to.clock, from.clock);
   const differing = to.differing.get(from)!;
   for (const key of differing) {
-    const theirs = from.entries.get(key);
-    const own = to.entries.get(key);
-    // Where the receiver is ahead they still differ, and a tale the other way will have to look.
-    if (theirs === undefined || (own !== undefined && own.at > theirs.at)) continue;
-    if (own !== theirs) {
-      to.entries.set(key, theirs);
+    const remote = from.entries.get(key);
+    const local = to.entries.get(key);
+    // If the receiver is ahead, leave the key marked for a merge in the opposite direction.
+    if (remote === undefined || (local !== undefined && local.at > remote.at)) continue;
+    if (local !== remote) {
+      to.entries.set(key, remote);
       for (const others of to.differing.values()) others.add(key);
     }
     differing.delete(key);

@@ -1,16 +1,16 @@
 /**
  * `seq-kv`: a sequentially consistent key-value store (`Sequential` in src/maelstrom/service.clj of
- * jepsen-io/maelstrom). All operations have one order, and each client sees it go forward; but what
- * changes nothing - a read, a `cas` that fails, a write of what is there - may happen in any of the
- * last 32 states, as long as the client has seen none after it. What would change that state happens
- * in the newest instead. A client is whoever the request is from.
+ * jepsen-io/maelstrom). Operations are totally ordered, and each client (identified by `src`)
+ * observes that order monotonically. An operation that changes nothing (a read, a failed `cas` or a
+ * write of the existing value) may run against any of the last 32 states, but never one older than
+ * the client has seen. Other operations run against the newest state.
  *
- * How old a state is counts in changes, never in time: a slow moment of the bench or of the network
- * makes no answer any older. But a store at rest does not catch up with time either. Who has to see
- * all that was written before first writes something new, such as a number of its own, and then reads.
+ * Staleness is measured in changes rather than time. A slow workbench or network does not increase
+ * it, and an idle store does not catch up. To observe all earlier writes, a client must write a
+ * unique value and then read.
  *
- * Maelstrom's forgets what a client has seen once that is more than 32 states ago, so that the client
- * may go back; this one never lets it. And it counts a state only when something is new in it.
+ * Maelstrom lets a client that is more than 32 states behind move backward. This store never does,
+ * and it creates a new state only when a value changes.
  *
  * @module
  */
@@ -22,33 +22,35 @@ import { same } from "../checkers/json_values.ts";
 import { type Key, keyValueRequest } from "./key_value_request.ts";
 import type { Service } from "./service.ts";
 
-/** The newest and 31 before it, as in Maelstrom. */
+/** Number of readable states, including the newest, as in Maelstrom. */
 export const STATES_KEPT = 32;
 
-/** Many times the nodes of any test. More names than these are made up, and memory must not grow. */
+/** Maximum number of tracked clients. Bounds memory use if nodes invent sender names. */
 export const CLIENTS_MAX = 1024;
 
-/** What a change replaced, so that it can be thought away. */
+/** Undo record for one change. */
 interface Change {
   readonly key: Key;
   readonly before: Json | undefined;
 }
 
 export class SeqKv implements Service {
-  /** The newest state. Those before are this one without the last changes. */
+  /** The newest state. Older states are derived by undoing recent changes. */
   readonly #values = new Map<Key, Json>();
-  /** How many changes made the newest state, which is its number. */
+  /** Version of the newest state, equal to the number of changes so far. */
   #newest = 0;
-  /** The last changes. The one that made state n is at n modulo the length. */
+  /**
+   * Ring buffer of recent changes. The change that produced state n is at index n % STATES_KEPT.
+   */
   readonly #changes: Change[] = [];
-  /** By client: the state that it has seen last. */
+  /** Latest version observed by each client. */
   readonly #seen = new Map<string, number>();
-  /** What clients without an entry may have seen. */
+  /** Upper bound on the version observed by untracked clients. */
   #seenByOthers = 0;
 
-  answer(message: Message, random: Random): Content {
+  handle(message: Message, random: Random): Content {
     const request = keyValueRequest(message);
-    if (request.kind === "refused") return request.answer;
+    if (request.kind === "refused") return request.response;
     const { key, step } = request;
     const { src: client } = message;
     const seen = this.#seen.get(client) ?? this.#seenByOthers;
@@ -57,18 +59,18 @@ export class SeqKv implements Service {
     const past = this.#valueIn(state, key);
     const inPast = step(past);
     if (!changes(past, inPast.next)) {
-      this.#note(client, state);
-      return inPast.answer;
+      this.#recordSeen(client, state);
+      return inPast.response;
     }
     const current = this.#values.get(key);
-    const { answer, next } = step(current);
+    const { response, next } = step(current);
     if (changes(current, next)) this.#change(key, current, next);
-    this.#note(client, this.#newest);
-    return answer;
+    this.#recordSeen(client, this.#newest);
+    return response;
   }
 
   #valueIn(state: number, key: Key): Json | undefined {
-    // The first change after that state replaced what it had.
+    // The key's first change after `state` recorded the value it had in that state.
     for (let n = state + 1; n <= this.#newest; n++) {
       const change = this.#changes[n % STATES_KEPT]!;
       if (change.key === key) return change.before;
@@ -82,9 +84,9 @@ export class SeqKv implements Service {
     this.#values.set(key, next);
   }
 
-  #note(client: string, state: number): void {
+  #recordSeen(client: string, state: number): void {
     if (this.#seen.size >= CLIENTS_MAX && !this.#seen.has(client)) {
-      // Nobody has seen more than the newest state: whoever is forgotten does not go back.
+      // Assume that evicted clients have seen the newest state, so that none can move backward.
       this.#seen.clear();
       this.#seenByOthers = this.#newest;
     }

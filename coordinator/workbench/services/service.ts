@@ -1,7 +1,7 @@
 /**
- * What a service of the workbench is: something that answers requests of nodes, as Maelstrom's do
- * (doc/services.md and src/maelstrom/service.clj of jepsen-io/maelstrom). It knows neither time nor
- * the network: the answer depends on the requests until now and on chance alone.
+ * Interface of the built-in services that nodes can call (doc/services.md and
+ * src/maelstrom/service.clj in jepsen-io/maelstrom). A service has no access to the clock or
+ * network. Its responses depend only on earlier requests and the random source.
  *
  * @module
  */
@@ -11,15 +11,14 @@ import type { Content } from "../../../robots/node/node.ts";
 
 export interface Service {
   /**
-   * Carries a request out and says what came of it. A request that cannot be carried out is answered
-   * with an error, and has changed nothing.
+   * Executes a request and returns the response. A request that returns an error has no effect.
    *
-   * @param random Decides what the service is free to decide, such as how old a state is read.
+   * @param random Source for nondeterministic choices, such as the staleness of a read.
    */
-  answer(request: Message, random: Random): Content;
+  handle(request: Message, random: Random): Content;
 }
 
-/** An error as the protocol has it (doc/protocol.md). */
+/** Builds a protocol error body (doc/protocol.md). */
 export function errorContent(error: ErrorName, text: string): Content {
   return { type: "error", code: ERROR_CODES[error], text };
 }

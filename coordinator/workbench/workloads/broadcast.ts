@@ -1,40 +1,41 @@
 /**
- * Broadcast: clients hand messages to nodes, and each node should soon have all of them.
+ * The `broadcast` workload: clients send messages to individual nodes, and every node must
+ * eventually have all of them.
  *
  * @module
  */
 import type { TestPlan } from "../plan.ts";
 import { topologyOf } from "../network/topology.ts";
 import type { Client, Workload } from "../workload.ts";
-import { anything, checkAnswer, list } from "./answer.ts";
-import { judgeSet } from "./set_verdict.ts";
-import { counting, FINAL_READ, mixOf, onceEach, read } from "./sources.ts";
+import { anything, validateResponse, list } from "./response_schema.ts";
+import { checkSet } from "./set_verdict.ts";
+import { withIncreasingValues, FINAL_READ, mixOf, oncePerThread, read } from "./sources.ts";
 
 export function broadcast({ judgement, nodes, topology }: TestPlan): Workload {
   return {
     name: "broadcast",
     newClient: () => CLIENT,
-    source: () => mixOf([counting("broadcast"), read]),
-    finalSource: () => onceEach(FINAL_READ),
-    greeting: () => ({
+    source: () => mixOf([withIncreasingValues("broadcast"), read]),
+    finalSource: () => oncePerThread(FINAL_READ),
+    setupRequest: () => ({
       type: "topology",
       topology: topologyOf(topology, nodes),
-      answer: "topology_ok",
+      responseType: "topology_ok",
     }),
     idempotent: ["read"],
-    check: (history) => judgeSet(history, judgement),
+    check: (history) => checkSet(history, judgement),
   };
 }
 
 const CLIENT: Client = {
   *perform({ f, value }) {
     if (f === "read") {
-      const { messages } = checkAnswer(yield { type: "read" }, "read_ok", {
+      const { messages } = validateResponse(yield { type: "read" }, "read_ok", {
         messages: list(anything),
       });
       return { type: "ok", value: messages ?? [] };
     }
-    checkAnswer(yield { type: "broadcast", message: value }, "broadcast_ok", {});
+    validateResponse(yield { type: "broadcast", message: value }, "broadcast_ok", {});
     return { type: "ok", value };
   },
 };

@@ -1,6 +1,6 @@
 /**
- * Counters: clients add to a number at nodes, and each node should soon have the sum. The one only
- * grows, the other goes both ways.
+ * The `g-counter` (grow-only) and `pn-counter` workloads: clients add deltas at individual nodes,
+ * and every node must converge on the sum.
  *
  * @module
  */
@@ -11,28 +11,31 @@ import {
   type CounterErrorKind,
   type Range,
 } from "../checkers/counter.ts";
-import type { HistoryEvent, Json, Judgement } from "../checkers/history.ts";
+import type { HistoryEvent, Json, CheckMode } from "../checkers/history.ts";
 import type { TestPlan } from "../plan.ts";
 import type { Client, Anomaly, OperationGenerator, Workload, WorkloadResult } from "../workload.ts";
-import { checkAnswer, whole } from "./answer.ts";
-import { type Draw, FINAL_READ, mixOf, onceEach, read } from "./sources.ts";
-import { COMPLAINTS_MAX, eventOf, eventsOf, judged } from "./verdicts.ts";
-import { whoAndWhen } from "./words.ts";
+import { validateResponse, integer } from "./response_schema.ts";
+import { type InvocationFactory, FINAL_READ, mixOf, oncePerThread, read } from "./sources.ts";
+import { PROBLEMS_MAX, eventOf, eventsOf, runChecker } from "./verdicts.ts";
+import { formatProcessAt } from "./format.ts";
 import { quote } from "../../../robots/engine/format.ts";
 
-/** Deltas are -5 to 4. */
+/** Creates the `pn-counter` workload, with deltas from -5 to 4. */
 export function pnCounter(plan: TestPlan): Workload {
   return counterOf("pn-counter", plan, () => mixOf([addition(-5), read]));
 }
 
-/** Deltas are 0 to 4. Maelstrom draws as for pn-counter and drops the negative ones: more reads remain. */
+/**
+ * Creates the `g-counter` workload, with deltas from 0 to 4. Reads are twice as frequent as
+ * additions because Maelstrom filters the negative deltas out of the pn-counter mix.
+ */
 export function gCounter(plan: TestPlan): Workload {
   return counterOf("g-counter", plan, () => mixOf([addition(0), read, read]));
 }
 
-/** Up to 4. */
-function addition(least: number): Draw {
-  return (random) => ({ f: "add", value: least + randomBelow(random, 5 - least) });
+/** Generates additions with deltas from `min` to 4. */
+function addition(min: number): InvocationFactory {
+  return (random) => ({ f: "add", value: min + randomBelow(random, 5 - min) });
 }
 
 function counterOf(
@@ -44,10 +47,10 @@ function counterOf(
     name,
     newClient: () => CLIENT,
     source,
-    finalSource: () => onceEach(FINAL_READ),
-    // As in Maelstrom, where even a read that stays open ends its process.
+    finalSource: () => oncePerThread(FINAL_READ),
+    // As in Maelstrom, even a timed-out read is indeterminate and ends its process.
     idempotent: [],
-    check: (history) => judged(() => judge(history, judgement)),
+    check: (history) => runChecker(() => checkHistory(history, judgement)),
   };
 }
 
@@ -55,14 +58,14 @@ const CLIENT: Client = {
   *perform({ f, value }) {
     if (f === "read") {
       const body = yield { type: "read" };
-      return { type: "ok", value: checkAnswer(body, "read_ok", { value: whole }).value };
+      return { type: "ok", value: validateResponse(body, "read_ok", { value: integer }).value };
     }
-    checkAnswer(yield { type: "add", delta: value }, "add_ok", {});
+    validateResponse(yield { type: "add", delta: value }, "add_ok", {});
     return { type: "ok", value };
   },
 };
 
-/** Worst first. */
+/** Error kinds, most severe first. */
 const KINDS: readonly CounterErrorKind[] = [
   "final-read",
   "impossible-read",
@@ -70,20 +73,20 @@ const KINDS: readonly CounterErrorKind[] = [
   "no-final-read",
 ];
 
-function judge(history: readonly HistoryEvent[], judgement: Judgement): WorkloadResult {
+function checkHistory(history: readonly HistoryEvent[], judgement: CheckMode): WorkloadResult {
   const { valid, finalReads, acceptable, exact, errorCount, errors } = counter(history, judgement);
-  const complaints = KINDS.flatMap((kind) =>
+  const problems = KINDS.flatMap((kind) =>
     errors
       .filter((error) => error.kind === kind)
-      .slice(0, COMPLAINTS_MAX)
-      .map((error) => complaintOf(history, error, acceptable)),
+      .slice(0, PROBLEMS_MAX)
+      .map((error) => problemOf(history, error, acceptable)),
   );
-  const more = errorCount - complaints.length;
+  const more = errorCount - problems.length;
   if (more > 0) {
-    const what = `${more} more reads are wrong: ${errorCount} in all`;
-    complaints.push({ anomaly: complaints.at(-1)!.anomaly, what, events: [], count: more });
+    const what = `${more} more incorrect reads (${errorCount} total)`;
+    problems.push({ anomaly: problems.at(-1)!.anomaly, what, events: [], count: more });
   }
-  if (valid === "unknown") complaints.push(exact ? UNREAD : VAGUE);
+  if (valid === "unknown") problems.push(exact ? NO_FINAL_READ : TOO_MANY_SUMS);
   return {
     valid,
     results: {
@@ -92,43 +95,46 @@ function judge(history: readonly HistoryEvent[], judgement: Judgement): Workload
       "final-reads": finalReads,
       acceptable: acceptable.map(([low, high]) => [low, high]),
     },
-    complaints,
+    problems,
   };
 }
 
-const UNREAD: Anomaly = {
+const NO_FINAL_READ: Anomaly = {
   anomaly: "no-final-read",
-  what: "nobody read the counter after the last addition",
+  what: "the counter was not read after the last addition",
   events: [],
 };
 
-const VAGUE: Anomaly = {
+const TOO_MANY_SUMS: Anomaly = {
   anomaly: "too-many-sums",
-  what: "so many additions stayed open that nobody can tell which sums are possible",
+  what: "too many indeterminate additions to enumerate the possible sums",
   events: [],
 };
 
-function complaintOf(
+function problemOf(
   history: readonly HistoryEvent[],
   { kind, operation, value, nearest }: CounterError,
   acceptable: readonly Range[],
 ): Anomaly {
-  const who = whoAndWhen(history, operation);
-  const near = nearest.length === 0 ? "" : `: the nearest is ${nearest.join(" or ")}`;
-  const answer = `read of ${who} is ${quote(value)}`;
-  const said: Readonly<Record<CounterErrorKind, string>> = {
-    "final-read": `the final ${answer}, ${expected(value, acceptable, near)}`,
-    "impossible-read": `the ${answer}, no sum of additions begun by then${near}`,
-    diverged: `the final ${answer}, that of another process ${nearest.join()}`,
-    "no-final-read": `no final read succeeded, such as that of ${who}`,
+  const reader = formatProcessAt(history, operation);
+  const near = nearest.length === 0 ? "" : ` (nearest: ${nearest.join(" or ")})`;
+  const result = `read by ${reader} returned ${quote(value)}`;
+  const descriptions: Readonly<Record<CounterErrorKind, string>> = {
+    "final-read": `the final ${result}, ${formatExpected(value, acceptable, near)}`,
+    "impossible-read": `the ${result}, which is not a possible sum of the additions invoked so far${near}`,
+    diverged: `the final ${result}, but another process read ${nearest.join()}`,
+    "no-final-read": `no final read succeeded, including the read by ${reader}`,
   };
-  return { anomaly: kind, what: said[kind], events: eventsOf(history, operation) };
+  return { anomaly: kind, what: descriptions[kind], events: eventsOf(history, operation) };
 }
 
-function expected(value: Json, acceptable: readonly Range[], near: string): string {
+function formatExpected(value: Json, acceptable: readonly Range[], near: string): string {
   const [low, high] = acceptable[0]!;
-  if (acceptable.length > 1 || low !== high) return `no sum of additions that happened${near}`;
-  const must = `and must be ${low}`;
-  if (typeof value !== "number") return must;
-  return value < low ? `${must}: ${low - value} too low` : `${must}: ${value - low} too high`;
+  if (acceptable.length > 1 || low !== high)
+    return `which is not a possible sum of the additions${near}`;
+  const expectation = `expected ${low}`;
+  if (typeof value !== "number") return expectation;
+  return value < low
+    ? `${expectation} (${low - value} too low)`
+    : `${expectation} (${value - low} too high)`;
 }

@@ -1,21 +1,21 @@
 /**
- * Echo: clients send something to a node and want it back.
+ * The `echo` workload: clients send a payload and expect the node to return it unchanged.
  *
  * @module
  */
 import { randomBelow } from "../../../robots/engine/random.ts";
 import { echo as checkEcho, type EchoError } from "../checkers/echo.ts";
-import type { HistoryEvent, Judgement } from "../checkers/history.ts";
+import type { HistoryEvent, CheckMode } from "../checkers/history.ts";
 import type { TestPlan } from "../plan.ts";
 import { CLIENT_TIMEOUT_MS } from "../clients/clients.ts";
-import { errorInWords } from "../words.ts";
+import { formatOperationError } from "../format.ts";
 import type { Client, Anomaly, Workload, WorkloadResult } from "../workload.ts";
-import { anything, checkAnswer } from "./answer.ts";
-import { eventsOf, judged, someOf } from "./verdicts.ts";
-import { whoAndWhen } from "./words.ts";
+import { anything, validateResponse } from "./response_schema.ts";
+import { eventsOf, runChecker, limitProblems } from "./verdicts.ts";
+import { formatProcessAt } from "./format.ts";
 import { quote } from "../../../robots/engine/format.ts";
 
-/** How many payloads there are, as in Maelstrom. */
+/** Number of distinct payloads, as in Maelstrom. */
 const PAYLOADS = 128;
 
 export function echo({ judgement }: TestPlan): Workload {
@@ -26,24 +26,24 @@ export function echo({ judgement }: TestPlan): Workload {
       next: (_, random) => ({ f: "echo", value: `Please echo ${randomBelow(random, PAYLOADS)}` }),
     }),
     idempotent: [],
-    check: (history) => judged(() => judge(history, judgement)),
+    check: (history) => runChecker(() => checkHistory(history, judgement)),
   };
 }
 
 const CLIENT: Client = {
   *perform({ value }) {
     const body = yield { type: "echo", echo: value };
-    // The whole answer, as in Maelstrom: the checker looks into it.
-    return { type: "ok", value: checkAnswer(body, "echo_ok", { echo: anything }) };
+    // Record the entire response body for the checker, as Maelstrom does.
+    return { type: "ok", value: validateResponse(body, "echo_ok", { echo: anything }) };
   },
 };
 
-function judge(history: readonly HistoryEvent[], judgement: Judgement): WorkloadResult {
+function checkHistory(history: readonly HistoryEvent[], judgement: CheckMode): WorkloadResult {
   const { valid, errorCount, errors } = checkEcho(history, judgement);
-  const all = errors.map((error) => complaintOf(history, error));
-  const complaints = someOf("wrong-echo", errorCount, all);
+  const all = errors.map((error) => problemOf(history, error));
+  const problems = limitProblems("wrong-echo", errorCount, all);
   if (valid === "unknown")
-    complaints.push({ anomaly: "nothing-asked", what: "nothing was asked", events: [] });
+    problems.push({ anomaly: "nothing-asked", what: "no echo requests were sent", events: [] });
   return {
     valid,
     results: {
@@ -55,28 +55,28 @@ function judge(history: readonly HistoryEvent[], judgement: Judgement): Workload
         received,
       ]),
     },
-    complaints,
+    problems,
   };
 }
 
-function complaintOf(
+function problemOf(
   history: readonly HistoryEvent[],
   { operation, expected, received, type }: EchoError,
 ): Anomaly {
-  const asked = `${whoAndWhen(history, operation)} asked for the echo of ${quote(expected)}`;
+  const request = `${formatProcessAt(history, operation)} sent ${quote(expected)}`;
   const events = eventsOf(history, operation);
   return {
     anomaly: "wrong-echo",
-    what: `${asked} and got ${type === "ok" ? quote(received) : insteadOf(history[events[1]!])}`,
+    what: `${request} and got ${type === "ok" ? quote(received) : describeFailure(history[events[1]!])}`,
     events,
     value: expected,
   };
 }
 
-/** What a client got in place of an echo. */
-function insteadOf(end: HistoryEvent | undefined): string {
+/** Describes the error or timeout that ended an echo operation. */
+function describeFailure(end: HistoryEvent | undefined): string {
   const error = end?.error;
   if (error === undefined) return "none";
-  if (error === "net-timeout") return `no answer within ${CLIENT_TIMEOUT_MS / 1000} s`;
-  return errorInWords(error);
+  if (error === "net-timeout") return `no response within ${CLIENT_TIMEOUT_MS / 1000} s`;
+  return formatOperationError(error);
 }

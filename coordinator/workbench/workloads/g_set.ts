@@ -1,24 +1,25 @@
 /**
- * A set that only grows: clients add elements at nodes, and each node should soon have all of them.
+ * The `g-set` workload: clients add elements to a grow-only set, and every node must eventually
+ * have all of them.
  *
  * @module
  */
 import type { TestPlan } from "../plan.ts";
 import type { Client, Workload } from "../workload.ts";
-import { anything, checkAnswer, list } from "./answer.ts";
-import { judgeSet } from "./set_verdict.ts";
-import { counting, FINAL_READ, mixOf, onceEach, read } from "./sources.ts";
+import { anything, validateResponse, list } from "./response_schema.ts";
+import { checkSet } from "./set_verdict.ts";
+import { withIncreasingValues, FINAL_READ, mixOf, oncePerThread, read } from "./sources.ts";
 
 export function gSet({ judgement }: TestPlan): Workload {
   return {
     name: "g-set",
     newClient: () => CLIENT,
-    source: () => mixOf([counting("add"), read]),
-    // Maelstrom does not call them final here; strict judges those that are.
-    finalSource: () => onceEach(FINAL_READ),
-    // In Maelstrom its reads are not, unlike those of broadcast.
+    source: () => mixOf([withIncreasingValues("add"), read]),
+    // Maelstrom does not mark these reads as final, but strict mode needs the flag to check them.
+    finalSource: () => oncePerThread(FINAL_READ),
+    // Maelstrom treats reads as idempotent for broadcast but not for g-set.
     idempotent: [],
-    check: (history) => judgeSet(history, judgement),
+    check: (history) => checkSet(history, judgement),
   };
 }
 
@@ -26,10 +27,10 @@ const CLIENT: Client = {
   *perform({ f, value }) {
     if (f === "read") {
       const body = yield { type: "read" };
-      const { value: elements } = checkAnswer(body, "read_ok", { value: list(anything) });
+      const { value: elements } = validateResponse(body, "read_ok", { value: list(anything) });
       return { type: "ok", value: elements ?? [] };
     }
-    checkAnswer(yield { type: "add", element: value }, "add_ok", {});
+    validateResponse(yield { type: "add", element: value }, "add_ok", {});
     return { type: "ok", value };
   },
 };

@@ -1,6 +1,6 @@
 /**
- * The workload `kafka`: logs by key, to which clients send, and which they poll from offsets that they
- * keep, and commit.
+ * The `kafka` workload: clients append to per-key logs, poll from their current offsets and commit
+ * offsets.
  *
  * @module
  */
@@ -9,12 +9,12 @@ import type { Workload } from "../workload.ts";
 import { LogClient } from "./kafka_client.ts";
 import { FinalPolls } from "./kafka_final_source.ts";
 import { LogSource } from "./kafka_source.ts";
-import { judgeLog } from "./kafka_verdict.ts";
-import { judged } from "./verdicts.ts";
+import { checkLog } from "./kafka_verdict.ts";
+import { runChecker } from "./verdicts.ts";
 
 /**
- * Makes the workload of one run: its clients remember together what they were told of, and the polls at
- * the end want to see as much.
+ * Creates the workload for one run. Clients share the highest offset seen per key, which the final
+ * polls must reach.
  */
 export function kafka(plan: TestPlan): Workload {
   const { judgement } = plan;
@@ -25,7 +25,7 @@ export function kafka(plan: TestPlan): Workload {
     source: () => new LogSource(plan, known),
     finalSource: () => new FinalPolls(new Map(known), judgement),
     idempotent: judgement === "strict" ? ["assign", "list_committed_offsets"] : ["assign"],
-    unjudged: ["crash"],
-    check: (history) => judged(() => judgeLog(history, judgement)),
+    unchecked: ["crash"],
+    check: (history) => runChecker(() => checkLog(history, judgement)),
   };
 }

@@ -1,29 +1,29 @@
 /**
- * The end of a test of a log: every thread gets a fresh client, follows all keys from their beginning and
- * polls until it has seen all that is known to be there. A log that has lost something never gets there,
- * so the one who runs this must give it up.
+ * Final phase of the kafka workload. Each thread opens a new client, assigns all keys from offset 0
+ * and polls until it reaches every known offset. This never finishes if the log lost messages, so
+ * the caller must enforce a timeout.
  *
  * @module
  */
 import type { Random } from "../../../robots/engine/random.ts";
 import type { JsonNumber } from "../../../robots/engine/json.ts";
-import type { HistoryEvent, Judgement } from "../checkers/history.ts";
+import type { HistoryEvent, CheckMode } from "../checkers/history.ts";
 import { NS_PER_MS } from "../clock/clock.ts";
 import type { Next, OperationGenerator, Worker } from "../workload.ts";
 import { FROM_THE_BEGINNING } from "./kafka_client.ts";
-import { raiseAll, toldOffsets } from "./kafka_offsets.ts";
+import { raiseAll, observedOffsets } from "./kafka_offsets.ts";
 import type { ClientOffsets } from "./kafka_offsets.ts";
-import { listing } from "./kafka_source.ts";
+import { listCommitted } from "./kafka_source.ts";
 
-/** Between two polls of a thread, on average: new messages need a moment to get around. */
+/** Mean interval between a thread's polls, which gives new messages time to replicate. */
 const POLL_INTERVAL_NS = 200 * NS_PER_MS;
 
-/** How far a thread is. */
+/** Polling state of one thread. */
 interface Progress {
-  /** The process that has been told to follow all keys; a newer one has to be told again. */
+  /** The process that was assigned all keys. A new process needs a new assignment. */
   process: number | undefined;
   listed: boolean;
-  /** Key -> the greatest offset seen. */
+  /** Highest offset seen per key. */
   readonly seen: Map<string, JsonNumber>;
   pollDueNs: number;
 }
@@ -34,8 +34,8 @@ export class FinalPolls implements OperationGenerator {
   readonly #threads = new Map<number, Progress>();
   readonly #byProcess = new Map<number, Progress>();
 
-  /** @param target What is known of all keys. */
-  constructor(target: ClientOffsets, judgement: Judgement) {
+  /** @param target Offset that each thread must reach, by key. */
+  constructor(target: ClientOffsets, judgement: CheckMode) {
     this.#strict = judgement === "strict";
     this.#target = target;
   }
@@ -51,7 +51,7 @@ export class FinalPolls implements OperationGenerator {
     const keys = [...this.#target.keys()];
     if (this.#strict && !progress.listed) {
       progress.listed = true;
-      return listing(keys);
+      return listCommitted(keys);
     }
     if (progress.process !== client) {
       if (progress.process !== undefined) this.#byProcess.delete(progress.process);
@@ -59,17 +59,17 @@ export class FinalPolls implements OperationGenerator {
       this.#byProcess.set(client, progress);
       return { f: "assign", value: keys, hint: FROM_THE_BEGINNING };
     }
-    const isThere = keys.every(
+    const isCaughtUp = keys.every(
       (key) => (progress.seen.get(key) ?? -Infinity) >= this.#target.get(key)!,
     );
-    if (isThere) return "done";
+    if (isCaughtUp) return "done";
     if (nowNs < progress.pollDueNs) return "later";
     progress.pollDueNs = nowNs + random() * 2 * POLL_INTERVAL_NS;
     return { f: "poll", value: [["poll"]] };
   }
 
-  heard(event: HistoryEvent): void {
+  onEvent(event: HistoryEvent): void {
     const progress = this.#byProcess.get(event.process);
-    if (progress !== undefined) raiseAll(progress.seen, toldOffsets(event).polled);
+    if (progress !== undefined) raiseAll(progress.seen, observedOffsets(event).polled);
   }
 }

@@ -1,78 +1,79 @@
 /**
- * How far polls lag behind the log: since when a message has certainly been there that the poll should
- * have come to, and has not. Told, and not judged: a log may take its time.
+ * Measures poll lag: how long the first message that a poll did not reach had been known to exist.
+ * Lag is reported but does not affect the verdict.
  *
  * @module
  */
 import type { JsonNumber } from "../../../robots/engine/json.ts";
 import type { HistoryEvent, Json } from "../checkers/history.ts";
 import { isList } from "../checkers/json_values.ts";
-import { raiseAll, toldOffsets } from "./kafka_offsets.ts";
+import { raiseAll, observedOffsets } from "./kafka_offsets.ts";
 
 export interface Lag {
   readonly process: number;
   readonly key: string;
-  /** When the poll was asked. */
+  /** Invocation time of the poll. */
   readonly timeNs: number;
   readonly lagNs: number;
 }
 
-/** A moment from which on a log is known to reach an offset. */
-interface Growth {
+/** The time at which a log was first known to reach an offset. */
+interface Watermark {
   readonly offset: JsonNumber;
   readonly atNs: number;
 }
 
-/** The worst lag of any poll in any key that its process follows; the first of several. */
+/** Returns the largest lag of any poll on an assigned key. Ties go to the earliest poll. */
 export function worstLag(history: readonly HistoryEvent[]): Lag | undefined {
-  const growths = growthsOf(history);
-  const following = new Map<number, Map<string, JsonNumber>>();
-  const askedNs = new Map<number, number>();
+  const watermarks = watermarksOf(history);
+  const assignments = new Map<number, Map<string, JsonNumber>>();
+  const invocationTimes = new Map<number, number>();
   let worst: Lag | undefined;
   for (const event of history) {
     const { process: client, type, f, value, timeNs = 0 } = event;
-    if (type === "invoke") askedNs.set(client, timeNs);
+    if (type === "invoke") invocationTimes.set(client, timeNs);
     if (type !== "ok") continue;
-    const offsets = following.get(client) ?? new Map<string, JsonNumber>();
-    if (f === "assign") following.set(client, assigned(value, offsets));
+    const offsets = assignments.get(client) ?? new Map<string, JsonNumber>();
+    if (f === "assign") assignments.set(client, reassign(value, offsets));
     if (f !== "poll") continue;
-    following.set(client, offsets);
-    raiseAll(offsets, toldOffsets(event).polled);
-    const asked = askedNs.get(client) ?? timeNs;
+    assignments.set(client, offsets);
+    raiseAll(offsets, observedOffsets(event).polled);
+    const invokedNs = invocationTimes.get(client) ?? timeNs;
     for (const [key, offset] of offsets) {
-      const lagNs = Math.max(0, asked - passedNs(growths.get(key) ?? [], offset));
+      const lagNs = Math.max(0, invokedNs - passedNs(watermarks.get(key) ?? [], offset));
       if (worst === undefined || lagNs > worst.lagNs)
-        worst = { process: client, key, timeNs: asked, lagNs };
+        worst = { process: client, key, timeNs: invokedNs, lagNs };
     }
   }
   return worst;
 }
 
-function assigned(value: Json, before: ReadonlyMap<string, JsonNumber>): Map<string, JsonNumber> {
+function reassign(value: Json, before: ReadonlyMap<string, JsonNumber>): Map<string, JsonNumber> {
   const keys = isList(value) ? value.filter((key) => typeof key === "string") : [];
   return new Map(keys.map((key) => [key, before.get(key) ?? -1]));
 }
 
-function growthsOf(history: readonly HistoryEvent[]): ReadonlyMap<string, readonly Growth[]> {
-  const growths = new Map<string, Growth[]>();
+function watermarksOf(history: readonly HistoryEvent[]): ReadonlyMap<string, readonly Watermark[]> {
+  const watermarks = new Map<string, Watermark[]>();
   for (const event of history) {
-    const { sent, polled } = toldOffsets(event);
+    const { sent, polled } = observedOffsets(event);
     for (const [key, offset] of [...sent, ...polled]) {
-      const of = growths.get(key) ?? [];
-      growths.set(key, of);
-      if (offset > (of.at(-1)?.offset ?? -1)) of.push({ offset, atNs: event.timeNs ?? 0 });
+      const entries = watermarks.get(key) ?? [];
+      watermarks.set(key, entries);
+      if (offset > (entries.at(-1)?.offset ?? -1))
+        entries.push({ offset, atNs: event.timeNs ?? 0 });
     }
   }
-  return growths;
+  return watermarks;
 }
 
-/** When the log was first known to go beyond an offset. */
-function passedNs(growths: readonly Growth[], offset: JsonNumber): number {
-  let [low, high] = [0, growths.length];
+/** Returns the time at which the log was first known to extend past `offset`. */
+function passedNs(watermarks: readonly Watermark[], offset: JsonNumber): number {
+  let [low, high] = [0, watermarks.length];
   while (low < high) {
     const middle = (low + high) >>> 1;
-    if (growths[middle]!.offset > offset) high = middle;
+    if (watermarks[middle]!.offset > offset) high = middle;
     else low = middle + 1;
   }
-  return growths[low]?.atNs ?? Infinity;
+  return watermarks[low]?.atNs ?? Infinity;
 }

@@ -1,5 +1,5 @@
 /**
- * What clients have been told of the offsets of a log, as far as the drawing of operations needs it.
+ * Tracks the log offsets that clients have observed, for use in generating operations.
  *
  * @module
  */
@@ -7,11 +7,11 @@ import { greater, isNumber, type JsonNumber } from "../../../robots/engine/json.
 import type { HistoryEvent, Json } from "../checkers/history.ts";
 import { isList, isRecord } from "../checkers/json_values.ts";
 
-/** Key -> the greatest offset. */
+/** Highest offset per key. */
 export type ClientOffsets = ReadonlyMap<string, JsonNumber>;
 
-/** The greatest offsets that an operation that succeeded was told by sends and by polls. */
-export function toldOffsets({ type, f, value }: HistoryEvent): {
+/** Returns the highest offsets that a successful operation sent and polled. */
+export function observedOffsets({ type, f, value }: HistoryEvent): {
   sent: ClientOffsets;
   polled: ClientOffsets;
 } {
@@ -28,7 +28,7 @@ export function toldOffsets({ type, f, value }: HistoryEvent): {
   return { sent, polled };
 }
 
-/** Raises `offsets` to those of `others`, where they are greater. */
+/** Merges `others` into `offsets`, keeping the maximum for each key. */
 export function raiseAll(offsets: Map<string, JsonNumber>, others: ClientOffsets): void {
   for (const [key, offset] of others) raise(offsets, key, offset);
 }

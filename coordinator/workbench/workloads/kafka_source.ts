@@ -1,6 +1,6 @@
 /**
- * Operations on a Kafka-like log, as jepsen.tests.kafka draws them for Maelstrom: sends and polls, half
- * and half, now and then another choice of keys to follow, and crashes of clients.
+ * Generates kafka operations like jepsen.tests.kafka: an even mix of sends and polls, with
+ * occasional key reassignments and client crashes.
  *
  * @module
  */
@@ -11,28 +11,31 @@ import type { HistoryEvent } from "../checkers/history.ts";
 import { NS_PER_S } from "../clock/clock.ts";
 import type { TestPlan } from "../plan.ts";
 import type { Invocation, OperationGenerator, Worker } from "../workload.ts";
-import { raiseAll, toldOffsets } from "./kafka_offsets.ts";
+import { raiseAll, observedOffsets } from "./kafka_offsets.ts";
 import type { ClientOffsets } from "./kafka_offsets.ts";
-import { TransactionDraws } from "./transactions.ts";
-import type { Micro } from "./transactions.ts";
+import { TransactionGenerator } from "./transactions.ts";
+import type { MicroOperation } from "./transactions.ts";
 
-/** One of so many operations is another choice of keys. */
+/** Mean number of operations per `assign`. */
 const OPERATIONS_PER_ASSIGN = 64;
 
-/** One in so many such choices also takes the keys in which something was sent that nobody has polled. */
+/** One in this many assignments also includes all keys with unpolled messages. */
 const ASSIGNS_PER_CATCH_UP = 3;
 
-/** Each client crashes once in such a time, on average. */
+/** Mean time between crashes of each client. */
 const CRASH_INTERVAL_NS = 30 * NS_PER_S;
 
-/** In strict judgement, one of so many operations looks at what was committed, and at how many keys. */
+/**
+ * Strict mode only: mean number of operations per `list_committed_offsets`, and the maximum keys
+ * listed.
+ */
 const OPERATIONS_PER_LISTING = 64;
 const LISTED_KEYS_MAX = 32;
 
-/** What one process is about to do next. */
-interface Intention {
+/** Follow-up operations queued for one process. */
+interface PendingWork {
   readonly process: number;
-  /** What it has polled and not yet committed. */
+  /** Offsets polled but not yet committed. */
   readonly seen: Map<string, JsonNumber>;
   assign?: Invocation | undefined;
 }
@@ -40,18 +43,18 @@ interface Intention {
 export class LogSource implements OperationGenerator {
   readonly #strict: boolean;
   readonly #concurrency: number;
-  readonly #draws: TransactionDraws;
-  /** Drawn, and not yet used. */
-  #ahead: Micro | undefined;
+  readonly #generator: TransactionGenerator;
+  /** A generated micro-operation that has not been used yet. */
+  #lookahead: MicroOperation | undefined;
   #crashDueNs: number | undefined;
   readonly #known: ClientOffsets;
-  /** What was sent, and what was polled, of the keys in which something is unseen. */
+  /** Highest sent and polled offsets of keys with unpolled messages. */
   readonly #sent = new Map<string, JsonNumber>();
   readonly #polled = new Map<string, JsonNumber>();
-  readonly #intentions = new Map<number, Intention>();
+  readonly #pendingWork = new Map<number, PendingWork>();
   readonly #threadOf = new Map<number, number>();
 
-  /** @param known What clients have been told of; others keep it. */
+  /** @param known Highest offset seen per key, maintained by the clients. */
   constructor(
     { judgement, concurrency, keyCount, maxWritesPerKey }: TestPlan,
     known: ClientOffsets,
@@ -59,16 +62,20 @@ export class LogSource implements OperationGenerator {
     this.#known = known;
     this.#strict = judgement === "strict";
     this.#concurrency = concurrency;
-    this.#draws = new TransactionDraws("append", { keyCount, maxLength: 1, maxWritesPerKey });
+    this.#generator = new TransactionGenerator("append", {
+      keyCount,
+      maxLength: 1,
+      maxWritesPerKey,
+    });
   }
 
   next(worker: Worker, random: Random): Invocation {
     if (this.#crashIsDue(worker.nowNs, random)) return { f: "crash", value: null };
-    return this.#strict ? this.#strictly(worker, random) : this.#draw(random);
+    return this.#strict ? this.#nextStrict(worker, random) : this.#generate(random);
   }
 
-  heard(event: HistoryEvent): void {
-    const { sent, polled } = toldOffsets(event);
+  onEvent(event: HistoryEvent): void {
+    const { sent, polled } = observedOffsets(event);
     raiseAll(this.#sent, sent);
     raiseAll(this.#polled, polled);
     for (const key of [...sent.keys(), ...polled.keys()]) {
@@ -77,40 +84,43 @@ export class LogSource implements OperationGenerator {
       this.#polled.delete(key);
     }
     const thread = this.#threadOf.get(event.process);
-    if (thread !== undefined) raiseAll(this.#intentions.get(thread)!.seen, polled);
+    if (thread !== undefined) raiseAll(this.#pendingWork.get(thread)!.seen, polled);
   }
 
-  /** Before a process follows other keys it lists what is committed; what it has seen it commits next. */
-  #strictly(worker: Worker, random: Random): Invocation {
-    const mine = this.#intentionOf(worker);
-    const { assign, seen } = mine;
+  /**
+   * Generates strict-mode operations: lists committed offsets before each `assign` and commits
+   * after each poll.
+   */
+  #nextStrict(worker: Worker, random: Random): Invocation {
+    const pending = this.#pendingWorkOf(worker);
+    const { assign, seen } = pending;
     if (seen.size > 0) {
       const value = Object.fromEntries(seen);
       seen.clear();
       return { f: "commit_offsets", value };
     }
     if (assign !== undefined) {
-      mine.assign = undefined;
+      pending.assign = undefined;
       return assign;
     }
     if (this.#known.size > 0 && randomBelow(random, OPERATIONS_PER_LISTING) === 0)
-      return listing([...this.#known.keys()].slice(-LISTED_KEYS_MAX));
-    const ask = this.#draw(random);
-    if (ask.f !== "assign") return ask;
-    mine.assign = ask;
-    return { ...ask, f: LISTING };
+      return listCommitted([...this.#known.keys()].slice(-LISTED_KEYS_MAX));
+    const invocation = this.#generate(random);
+    if (invocation.f !== "assign") return invocation;
+    pending.assign = invocation;
+    return { ...invocation, f: LISTING };
   }
 
-  #draw(random: Random): Invocation {
-    this.#ahead ??= this.#draws.next(random)[0]!;
-    const [f, number, message] = this.#ahead;
+  #generate(random: Random): Invocation {
+    this.#lookahead ??= this.#generator.next(random)[0]!;
+    const [f, number, message] = this.#lookahead;
     const key = String(number);
     if (randomBelow(random, OPERATIONS_PER_ASSIGN) === 0) {
       const catchesUp = randomBelow(random, ASSIGNS_PER_CATCH_UP) === 0;
       const keys = catchesUp ? [...new Set([...this.#sent.keys(), key])] : [key];
       return { f: "assign", value: keys };
     }
-    this.#ahead = undefined;
+    this.#lookahead = undefined;
     return f === "r"
       ? { f: "poll", value: [["poll"]] }
       : { f: "send", value: [["send", key, message]] };
@@ -123,13 +133,13 @@ export class LogSource implements OperationGenerator {
     return isDue;
   }
 
-  /** A new process knows nothing of what the one before it was about to do. */
-  #intentionOf({ thread, process: client }: Worker): Intention {
-    const before = this.#intentions.get(thread);
+  /** Returns the worker's pending work. A new process does not inherit its predecessor's work. */
+  #pendingWorkOf({ thread, process: client }: Worker): PendingWork {
+    const before = this.#pendingWork.get(thread);
     if (before?.process === client) return before;
     if (before !== undefined) this.#threadOf.delete(before.process);
-    const fresh: Intention = { process: client, seen: new Map() };
-    this.#intentions.set(thread, fresh);
+    const fresh: PendingWork = { process: client, seen: new Map() };
+    this.#pendingWork.set(thread, fresh);
     this.#threadOf.set(client, thread);
     return fresh;
   }
@@ -137,7 +147,7 @@ export class LogSource implements OperationGenerator {
 
 const LISTING = "list_committed_offsets";
 
-/** Asks what is committed. */
-export function listing(keys: readonly string[]): Invocation {
+/** Creates a `list_committed_offsets` invocation. */
+export function listCommitted(keys: readonly string[]): Invocation {
   return { f: LISTING, value: keys };
 }

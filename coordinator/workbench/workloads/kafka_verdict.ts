@@ -1,22 +1,24 @@
 /**
- * The verdict on a log, as Maelstrom's results show it, and in words.
+ * Converts the kafka checker's output into Maelstrom-format results and problem descriptions.
  *
  * @module
  */
-import type { HistoryEvent, Json, Judgement } from "../checkers/history.ts";
+import type { HistoryEvent, Json, CheckMode } from "../checkers/history.ts";
 import { identityOf } from "../checkers/json_values.ts";
 import { kafka as checkKafka } from "../checkers/kafka/kafka.ts";
 import type { LogAnomaly, LogFinding } from "../checkers/kafka/findings.ts";
 import { NS_PER_S } from "../clock/clock.ts";
 import type { Anomaly, WorkloadResult } from "../workload.ts";
 import { worstLag } from "./kafka_lag.ts";
-import { toldFinding } from "./kafka_words.ts";
-import { eventOf, someOf } from "./verdicts.ts";
+import { formatFinding } from "./kafka_format.ts";
+import { eventOf, limitProblems } from "./verdicts.ts";
 
-export function judgeLog(history: readonly HistoryEvent[], judgement: Judgement): WorkloadResult {
+export function checkLog(history: readonly HistoryEvent[], judgement: CheckMode): WorkloadResult {
   const { valid, errorTypes, badErrorTypes, anomalies, remarks } = checkKafka(history, judgement);
   const lag = worstLag(history);
-  const told = errorTypes.map((name) => [name, shown(name, anomalies[name]!, history)] as const);
+  const entries = errorTypes.map(
+    (name) => [name, anomalyToJson(name, anomalies[name]!, history)] as const,
+  );
   return {
     valid,
     results: {
@@ -31,15 +33,15 @@ export function judgeLog(history: readonly HistoryEvent[], judgement: Judgement)
         lag: (lag?.lagNs ?? 0) / NS_PER_S,
       },
       ...(remarks.length > 0 ? { remarks } : {}),
-      ...Object.fromEntries(told),
+      ...Object.fromEntries(entries),
     },
-    complaints: [
-      ...badErrorTypes.toSorted(byHarm).flatMap((name) => {
+    problems: [
+      ...badErrorTypes.toSorted(bySeverity).flatMap((name) => {
         const { count, shown: cases } = anomalies[name]!;
-        return someOf(
+        return limitProblems(
           name,
           count,
-          cases.map((finding) => complaintOf(name, finding, history)),
+          cases.map((finding) => problemOf(name, finding, history)),
         );
       }),
       ...(valid === "unknown"
@@ -49,7 +51,7 @@ export function judgeLog(history: readonly HistoryEvent[], judgement: Judgement)
   };
 }
 
-/** What others may only follow from comes first; names that are not here come after those that are. */
+/** Report order, with likely root causes first. Unlisted anomalies come last. */
 const WORST_FIRST = [
   "lost-write",
   "inconsistent-offsets",
@@ -70,7 +72,7 @@ const WORST_FIRST = [
   "unseen",
 ] as const;
 
-function byHarm(a: string, b: string): number {
+function bySeverity(a: string, b: string): number {
   return rankOf(a) - rankOf(b);
 }
 
@@ -79,17 +81,20 @@ function rankOf(name: string): number {
   return rank === -1 ? WORST_FIRST.length : rank;
 }
 
-function complaintOf(
+function problemOf(
   anomaly: string,
   finding: LogFinding,
   history: readonly HistoryEvent[],
 ): Anomaly {
   const events = [...new Set(finding.operations)].toSorted((a, b) => a - b);
-  return { anomaly, what: toldFinding(anomaly, finding, history), events };
+  return { anomaly, what: formatFinding(anomaly, finding, history), events };
 }
 
-/** `unseen` has a form of its own, with at most so many messages of a key as the checker shows. */
-function shown(
+/**
+ * Converts an anomaly for results.json. `unseen` has its own format, limited to the messages that
+ * the checker reports.
+ */
+function anomalyToJson(
   name: string,
   { count, shown: findings }: LogAnomaly,
   history: readonly HistoryEvent[],
@@ -108,7 +113,7 @@ function shown(
   return { count, errs };
 }
 
-/** Why sends and polls stayed open. */
+/** Returns the distinct errors that made sends and polls indeterminate. */
 function causesOf(history: readonly HistoryEvent[]): Json[] {
   const causes = new Map<number | string, Json>();
   for (const { type, f, error } of history)

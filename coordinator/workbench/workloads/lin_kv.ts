@@ -1,6 +1,6 @@
 /**
- * The workload `lin-kv`: registers by key, which clients read, write, and change when they hold what
- * one expects. Each must be linearizable.
+ * The `lin-kv` workload: clients read, write and compare-and-set independent registers, each of
+ * which must be linearizable.
  *
  * @module
  */
@@ -12,7 +12,7 @@ import type { HistoryEvent, Json } from "../checkers/history.ts";
 import { isList } from "../checkers/json_values.ts";
 import { checkLinearizability } from "../checkers/linearizability/linearizability.ts";
 import type { KeyResult } from "../checkers/linearizability/linearizability.ts";
-import type { OperationNote } from "../checkers/linearizability/report.ts";
+import type { ReportedOperation } from "../checkers/linearizability/report.ts";
 import { casRegister } from "../checkers/register_model.ts";
 import type { TestPlan } from "../plan.ts";
 import type {
@@ -25,35 +25,36 @@ import type {
   Workload,
   WorkloadResult,
 } from "../workload.ts";
-import { anything, checkAnswer } from "./answer.ts";
-import { eventOf, judged, keyOf, someOf } from "./verdicts.ts";
+import { anything, validateResponse } from "./response_schema.ts";
+import { eventOf, runChecker, keyOf, limitProblems } from "./verdicts.ts";
 
-/** Makes the workload. */
+/** Creates the `lin-kv` workload. */
 export function linKv(plan: TestPlan): Workload {
   return {
     name: "lin-kv",
     newClient: () => new RegisterClient(),
     source: () => new RegisterSource(plan),
     idempotent: ["read"],
-    // A fault should not keep clients waiting: each open operation makes judging harder.
-    timeoutMs: Math.max(TIMEOUT_MS_MIN, LATENCIES_WAITED * plan.latency.meanMs),
-    check: (history) => judged(() => check(history, plan)),
+    // Use a short timeout so that faults do not stall clients. Each pending operation makes
+    // checking more expensive.
+    timeoutMs: Math.max(TIMEOUT_MS_MIN, TIMEOUT_LATENCY_FACTOR * plan.latency.meanMs),
+    check: (history) => runChecker(() => check(history, plan)),
   };
 }
 
 const TIMEOUT_MS_MIN = 1000;
-const LATENCIES_WAITED = 10;
+const TIMEOUT_LATENCY_FACTOR = 10;
 
-/** Values are drawn from 0 up to, without, this: so few that `cas` often finds what it expects. */
+/** Number of distinct values, kept small so that `cas` often succeeds. */
 const VALUES = 5;
 
 /**
- * Processes that work on one key. A process ends with its open operation, so this bounds the open
- * operations of a key, and with them the work of judging it.
+ * Maximum processes per key. Each process has at most one indeterminate operation, so this bounds
+ * the cost of checking a key.
  */
 const PROCESSES_PER_KEY_MAX = 20;
 
-/** Threads that work on one key at a time. */
+/** Threads that share one key at a time. */
 interface Group {
   readonly size: number;
   key: number;
@@ -61,9 +62,8 @@ interface Group {
 }
 
 /**
- * As jepsen.tests.linearizable-register: two threads for each node share a key, the first half of them
- * reads, the others write and cas. Where there are fewer threads, or some are left over, each of them
- * does both.
+ * Follows jepsen.tests.linearizable-register: groups of two threads per node share a key. The first
+ * half reads, and the second half performs writes and cas. Threads in an incomplete group do both.
  */
 class RegisterSource implements OperationGenerator {
   readonly #nodes: number;
@@ -94,7 +94,10 @@ class RegisterSource implements OperationGenerator {
     return { f: "cas", value: [group.key, [value, randomBelow(random, VALUES)]] };
   }
 
-  /** Takes the next key when this one has had enough processes: new ones beside the threads' first. */
+  /**
+   * Adds a process to the group, moving to a new key at the process limit. The limit always allows
+   * for replacement processes.
+   */
   #admit(client: number, group: Group): void {
     const { processes, size } = group;
     if (!processes.has(client) && processes.size >= Math.max(PROCESSES_PER_KEY_MAX, 2 * size)) {
@@ -108,27 +111,25 @@ class RegisterSource implements OperationGenerator {
 class RegisterClient implements Client {
   *perform({ f, value }: Invocation): ClientProtocol {
     if (!isList(value) || value.length !== 2)
-      throw new RangeError(
-        `cannot perform ${f} because its value must be [key, value]: got ${stringifyJson(value)}`,
-      );
+      throw new RangeError(`${f} value must be [key, value], got ${stringifyJson(value)}`);
     const [key, argument] = [value[0]!, value[1]!];
     switch (f) {
       case "read": {
-        const { value: read } = checkAnswer(yield { type: "read", key }, "read_ok", {
+        const { value: read } = validateResponse(yield { type: "read", key }, "read_ok", {
           value: anything,
         });
         return { type: "ok", value: [key, read] };
       }
       case "write":
-        checkAnswer(yield { type: "write", key, value: argument }, "write_ok", {});
+        validateResponse(yield { type: "write", key, value: argument }, "write_ok", {});
         return { type: "ok", value };
       case "cas": {
         const [from, to] = isList(argument) ? argument : [];
-        checkAnswer(yield { type: "cas", key, from, to }, "cas_ok", {});
+        validateResponse(yield { type: "cas", key, from, to }, "cas_ok", {});
         return { type: "ok", value };
       }
       default:
-        throw new RangeError(`cannot perform ${f} because registers must be read, written or cas`);
+        throw new RangeError(`operation must be read, write or cas, got ${f}`);
     }
   }
 }
@@ -142,13 +143,13 @@ function check(history: readonly HistoryEvent[], { judgement }: TestPlan): Workl
   return {
     valid,
     results: { "valid?": valid, failures, results: Object.fromEntries(byKey) },
-    complaints: [...nonlinearizable(results), ...undecided(results)],
+    problems: [...nonlinearizable(results), ...undecided(results)],
   };
 }
 
 /**
- * Whoever is told that a key does not exist has read that there is nothing, and in strict judgement
- * that has to be true. In compat a failed operation says nothing.
+ * Rewrites key-does-not-exist errors as successful reads of null so that strict mode checks them.
+ * Compat mode ignores failed operations.
  */
 function withAbsences(history: readonly HistoryEvent[]): readonly HistoryEvent[] {
   const absent = errorName(ERROR_CODES["key-does-not-exist"]);
@@ -158,10 +159,10 @@ function withAbsences(history: readonly HistoryEvent[]): readonly HistoryEvent[]
     const { process: client, type, error } = event;
     if (type === "invoke") open.set(client, at);
     if (type !== "fail" || !isList(error) || error[0] !== absent) continue;
-    const begun = open.get(client);
+    const invokedAt = open.get(client);
     const key = isList(event.value) ? event.value[0] : undefined;
-    if (begun === undefined || key === undefined) continue;
-    events[begun] = { ...events[begun]!, f: "read", value: [key, null] };
+    if (invokedAt === undefined || key === undefined) continue;
+    events[invokedAt] = { ...events[invokedAt]!, f: "read", value: [key, null] };
     events[at] = { ...event, type: "ok", f: "read", value: [key, null] };
   }
   return events;
@@ -190,7 +191,7 @@ function nonlinearizable(results: readonly KeyResult[]): Anomaly[] {
     const events = notes.flatMap((note) => (note === null ? [] : [positionOf(note)]));
     return [{ anomaly, what: `key ${keyOf(key)}: ${explanation}`, events: inOrder(events) }];
   });
-  return someOf(anomaly, all.length, all);
+  return limitProblems(anomaly, all.length, all);
 }
 
 function undecided(results: readonly KeyResult[]): Anomaly[] {
@@ -198,10 +199,10 @@ function undecided(results: readonly KeyResult[]): Anomaly[] {
   const all = results.flatMap(({ key, reason }): Anomaly[] =>
     reason === undefined ? [] : [{ anomaly, what: `key ${keyOf(key)}: ${reason}`, events: [] }],
   );
-  return someOf(anomaly, all.length, all);
+  return limitProblems(anomaly, all.length, all);
 }
 
-function positionOf({ completedAt, invokedAt }: OperationNote): number {
+function positionOf({ completedAt, invokedAt }: ReportedOperation): number {
   return completedAt ?? invokedAt;
 }
 

@@ -1,10 +1,10 @@
 /**
- * All workloads by name.
+ * Registry of workloads by name.
  *
  * @module
  */
 import type { TestPlan, WorkloadName } from "../plan.ts";
-import type { Workload, WorkloadMaker } from "../workload.ts";
+import type { Workload, WorkloadFactory } from "../workload.ts";
 import { broadcast } from "./broadcast.ts";
 import { gCounter, pnCounter } from "./counters.ts";
 import { echo } from "./echo.ts";
@@ -15,12 +15,12 @@ import { txnListAppend } from "./txn_list_append.ts";
 import { txnRwRegister } from "./txn_rw_register.ts";
 import { uniqueIds } from "./unique_ids.ts";
 
-/** Makes the workload that a plan names. */
+/** Creates the workload named in the plan. */
 export function workloadOf(plan: TestPlan): Workload {
-  return MAKERS[plan.workload](plan);
+  return FACTORIES[plan.workload](plan);
 }
 
-const MAKERS: Readonly<Record<WorkloadName, WorkloadMaker>> = {
+const FACTORIES: Readonly<Record<WorkloadName, WorkloadFactory>> = {
   broadcast,
   echo,
   "g-counter": gCounter,

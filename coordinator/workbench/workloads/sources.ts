@@ -1,39 +1,39 @@
 /**
- * Operations as the workloads draw them: kinds mixed at random, and each thread's last one.
+ * Operation generators shared by the workloads.
  *
  * @module
  */
 import { type Random, randomBelow } from "../../../robots/engine/random.ts";
 import type { Invocation, OperationGenerator } from "../workload.ts";
 
-/** Makes the next operation of a kind. */
-export type Draw = (random: Random) => Invocation;
+/** Generates the next operation of one type. */
+export type InvocationFactory = (random: Random) => Invocation;
 
-/** For ever, each time one of these kinds, all as likely. */
-export function mixOf(kinds: readonly Draw[]): OperationGenerator {
+/** Generates an endless, uniformly random mix of operation types. */
+export function mixOf(kinds: readonly InvocationFactory[]): OperationGenerator {
   return { next: (_, random) => kinds[randomBelow(random, kinds.length)]!(random) };
 }
 
-/** The same operation once for each thread. */
-export function onceEach(ask: Invocation): OperationGenerator {
+/** Generates the same operation once per thread. */
+export function oncePerThread(invocation: Invocation): OperationGenerator {
   const served = new Set<number>();
   return {
     next({ thread }) {
       if (served.has(thread)) return "done";
       served.add(thread);
-      return ask;
+      return invocation;
     },
   };
 }
 
-/** Values 0, 1, 2 and so on. */
-export function counting(f: string): Draw {
+/** Generates operations with the values 0, 1, 2 and so on. */
+export function withIncreasingValues(f: string): InvocationFactory {
   let next = 0;
   return () => ({ f, value: next++ });
 }
 
-/** A read among others. */
-export const read: Draw = () => ({ f: "read", value: null });
+/** Generates a regular (non-final) read. */
+export const read: InvocationFactory = () => ({ f: "read", value: null });
 
-/** The read after everything was healed. */
+/** The read performed after all faults have healed. */
 export const FINAL_READ: Invocation = { f: "read", value: null, final: true };

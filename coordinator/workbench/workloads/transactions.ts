@@ -1,6 +1,6 @@
 /**
- * What both workloads of transactions share: how transactions are drawn, as in Elle's generator, what a
- * node may answer, and how a verdict is told.
+ * Code shared by the transaction workloads: an Elle-style generator, response validation and result
+ * formatting.
  *
  * @module
  */
@@ -8,7 +8,7 @@ import { randomBelow } from "../../../robots/engine/random.ts";
 import type { Random } from "../../../robots/engine/random.ts";
 import { stringifyJson } from "../../../robots/engine/json.ts";
 import { operationsOf } from "../checkers/history.ts";
-import type { HistoryEvent, Json, Judgement } from "../checkers/history.ts";
+import type { HistoryEvent, Json, CheckMode } from "../checkers/history.ts";
 import { isList, same } from "../checkers/json_values.ts";
 import type { AnomalyCase, TransactionsResult } from "../checkers/transactions/findings.ts";
 import { ruledOutBy } from "../checkers/transactions/models.ts";
@@ -23,39 +23,39 @@ import type {
   Worker,
   WorkloadResult,
 } from "../workload.ts";
-import { checkAnswer, list } from "./answer.ts";
-import type { Misfit, AnswerShape } from "./answer.ts";
-import { someOf } from "./verdicts.ts";
+import { validateResponse, list } from "./response_schema.ts";
+import type { SchemaViolation, ResponseSchema } from "./response_schema.ts";
+import { limitProblems } from "./verdicts.ts";
 import { quote } from "../../../robots/engine/format.ts";
 
-/** What writes in a workload. */
+/** Name of the workload's write micro-operation. */
 export type WriteName = "append" | "w";
 
-/** A step of a transaction: `["r", key, null]`, or a write of a value that is unique for its key. */
-export type Micro = readonly ["r", number, null] | readonly [WriteName, number, number];
+/** A micro-operation: `["r", key, null]`, or a write of a value that is unique for its key. */
+export type MicroOperation = readonly ["r", number, null] | readonly [WriteName, number, number];
 
-/** Default number of keys in use at the same time, as in Elle. */
+/** Default number of active keys, as in Elle. */
 const KEY_COUNT = 10;
 
-export interface DrawLimits {
+export interface GeneratorLimits {
   readonly keyCount?: number | undefined;
   readonly maxLength: number;
   readonly maxWritesPerKey: number;
 }
 
 /**
- * Draws transactions of 1 to `maxLength` steps, half of them reads. Each of the keys in use is twice as
- * likely as the one before it; one that was written often enough makes room for a new one.
+ * Generates transactions of 1 to `maxLength` steps, half of them reads. Each active key is twice as
+ * likely as the previous one. A key is replaced when it reaches the write limit.
  */
-export class TransactionDraws {
+export class TransactionGenerator {
   readonly #write: WriteName;
-  readonly #limits: DrawLimits;
+  readonly #limits: GeneratorLimits;
   readonly #keys: number[];
-  /** The last value that was written to each of these keys. */
+  /** Last value written to each active key. */
   readonly #written: number[];
   #nextKey: number;
 
-  constructor(write: WriteName, limits: DrawLimits) {
+  constructor(write: WriteName, limits: GeneratorLimits) {
     const { keyCount = KEY_COUNT } = limits;
     this.#write = write;
     this.#limits = limits;
@@ -64,63 +64,65 @@ export class TransactionDraws {
     this.#nextKey = keyCount;
   }
 
-  next(random: Random): Micro[] {
+  next(random: Random): MicroOperation[] {
     const length = 1 + randomBelow(random, this.#limits.maxLength);
     return Array.from({ length }, () => this.#micro(random));
   }
 
-  #micro(random: Random): Micro {
+  #micro(random: Random): MicroOperation {
     const reads = random() < 1 / 2;
-    let at = this.#draw(random);
+    let at = this.#sampleKeyIndex(random);
     if (reads) return ["r", this.#keys[at]!, null];
-    // Only writes use a key up, and the next write may well be of another key.
+    // Replace an exhausted key and sample again. Only writes count toward the limit.
     while (this.#written[at]! >= this.#limits.maxWritesPerKey) {
       this.#keys[at] = this.#nextKey++;
       this.#written[at] = 0;
-      at = this.#draw(random);
+      at = this.#sampleKeyIndex(random);
     }
     return [this.#write, this.#keys[at]!, ++this.#written[at]!];
   }
 
-  /** Counted from the last key, each is half as likely as the one before: a geometric draw, cut off. */
-  #draw(random: Random): number {
+  /**
+   * Samples a key index from a truncated geometric distribution, counting back from the last key.
+   */
+  #sampleKeyIndex(random: Random): number {
     const count = this.#keys.length;
     const behind = Math.floor(-Math.log2(1 - random() * (1 - 2 ** -count)));
     return Math.max(0, count - 1 - behind);
   }
 }
 
-/** Transactions without end. */
+/** Generates an endless stream of transactions. */
 export class TransactionSource implements OperationGenerator {
-  readonly #draws: TransactionDraws;
+  readonly #generator: TransactionGenerator;
 
   constructor(write: WriteName, { keyCount, maxTxnLength, maxWritesPerKey }: TestPlan) {
     const limits = { keyCount, maxLength: maxTxnLength, maxWritesPerKey };
-    this.#draws = new TransactionDraws(write, limits);
+    this.#generator = new TransactionGenerator(write, limits);
   }
 
   next(_worker: Worker, random: Random): Invocation {
-    return { f: "txn", value: this.#draws.next(random) };
+    return { f: "txn", value: this.#generator.next(random) };
   }
 }
 
-/** What a read may return. */
-export interface ReadShape {
+/** Schema for the value returned by a read. */
+export interface ReadSchema {
   readonly required: string;
-  fits(value: unknown): boolean;
+  accepts(value: unknown): boolean;
 }
 
 /**
- * Sends transactions as they are. In strict judgement the answer must be the same one with its reads
- * filled in. Maelstrom takes any steps for an answer, and so does compat: those who sort the reads to the
- * front pass.
+ * Client for transactions. In strict mode, the response must repeat the requested steps with the
+ * reads filled in. Compat mode accepts any well-formed steps, as Maelstrom does, so nodes that move
+ * reads to the front still pass.
  */
 export class TransactionClient implements Client {
   readonly #write: WriteName;
-  readonly #read: ReadShape;
+  readonly #read: ReadSchema;
   readonly #strict: boolean;
 
-  constructor(write: WriteName, read: ReadShape, judgement: Judgement) {
+  constructor(write: WriteName, read: ReadSchema, judgement: CheckMode) {
     this.#write = write;
     this.#read = read;
     this.#strict = judgement === "strict";
@@ -129,76 +131,88 @@ export class TransactionClient implements Client {
   *perform({ f, value }: Invocation): ClientProtocol {
     if (f !== "txn" || !isList(value))
       throw new RangeError(
-        `cannot perform ${f} because it must be a txn with a list of steps: got ${quote(value)}`,
+        `cannot perform ${f}: expected a txn with an array of steps, got ${quote(value)}`,
       );
-    const answer = yield { type: "txn", txn: value };
+    const response = yield { type: "txn", txn: value };
     if (this.#strict) {
-      const { txn } = checkAnswer(answer, "txn_ok", { txn: completed(value, this.#read) });
+      const { txn } = validateResponse(response, "txn_ok", {
+        txn: completedSchema(value, this.#read),
+      });
       return { type: "ok", value: txn };
     }
-    const { txn } = checkAnswer(answer, "txn_ok", { txn: list(stepOf(this.#write, this.#read)) });
+    const { txn } = validateResponse(response, "txn_ok", {
+      txn: list(stepSchema(this.#write, this.#read)),
+    });
     return { type: "ok", value: txn ?? [] };
   }
 }
 
-/** A step of any transaction that was carried out. */
-function stepOf(write: WriteName, read: ReadShape): AnswerShape {
+/** Returns a schema that accepts any well-formed completed step. */
+function stepSchema(write: WriteName, read: ReadSchema): ResponseSchema {
   return {
-    misfit(value) {
+    validate(value) {
       if (!isListOf(value, 3) || (value[0] !== "r" && value[0] !== write))
         return { path: "", required: `["r",key,value] or ["${write}",key,value]`, given: value };
-      return value[0] === "r" ? readMisfit(value[2], read) : undefined;
+      return value[0] === "r" ? validateRead(value[2], read) : undefined;
     },
   };
 }
 
 /**
- * Says so when an answer has other steps than were asked for. Compat takes them, but where nobody can tell
- * what is wrong that is why.
+ * Adds a problem to a non-valid result if a response's steps differ from the request. Compat mode
+ * accepts such responses, but they often explain an inconclusive verdict.
  */
-export function withOtherSteps(
+export function withStepMismatch(
   result: WorkloadResult,
   history: readonly HistoryEvent[],
-  read: ReadShape,
+  read: ReadSchema,
 ): WorkloadResult {
   if (result.valid === true) return result;
   for (const { type, argument, value, completedAt } of operationsOf(history)) {
     if (type !== "ok" || !isList(argument)) continue;
-    const misfit = completed(argument, read).misfit(value);
-    if (misfit === undefined) continue;
-    const { path, required, given } = misfit;
+    const violation = completedSchema(argument, read).validate(value);
+    if (violation === undefined) continue;
+    const { path, required, given } = violation;
     const what =
-      "an answer has other steps than were asked for, which Maelstrom takes and --strict does not: " +
-      `txn${path} must be ${required}: got ${quote(given)}`;
+      "a response's steps differ from the request (allowed by Maelstrom, rejected by --strict): " +
+      `txn${path} must be ${required}, got ${quote(given)}`;
     const other: Anomaly = { anomaly: "other-steps", what, events: [completedAt] };
-    const { complaints } = result;
-    const all = result.valid === "unknown" ? [other, ...complaints] : [...complaints, other];
-    return { ...result, complaints: all };
+    const { problems } = result;
+    const all = result.valid === "unknown" ? [other, ...problems] : [...problems, other];
+    return { ...result, problems: all };
   }
   return result;
 }
 
-function readMisfit(value: unknown, read: ReadShape): Misfit | undefined {
-  return read.fits(value) ? undefined : { path: "[2]", required: read.required, given: value };
+function validateRead(value: unknown, read: ReadSchema): SchemaViolation | undefined {
+  return read.accepts(value) ? undefined : { path: "[2]", required: read.required, given: value };
 }
 
-/** The transaction that was asked for, with something in the place of each read's null. */
-function completed(asked: readonly Json[], read: ReadShape): AnswerShape {
+/** Returns a schema that accepts only the requested transaction with its reads filled in. */
+function completedSchema(requested: readonly Json[], read: ReadSchema): ResponseSchema {
   return {
-    misfit(value) {
-      if (!isListOf(value, asked.length))
-        return { path: "", required: `a list of ${asked.length} steps, as asked`, given: value };
-      for (const [at, step] of asked.entries()) {
-        const misfit = stepMisfit(step, value[at], read);
-        if (misfit !== undefined) return { ...misfit, path: `[${at}]${misfit.path}` };
+    validate(value) {
+      if (!isListOf(value, requested.length))
+        return {
+          path: "",
+          required: `an array of the ${requested.length} requested steps`,
+          given: value,
+        };
+      for (const [at, step] of requested.entries()) {
+        const violation = validateStep(step, value[at], read);
+        if (violation !== undefined) return { ...violation, path: `[${at}]${violation.path}` };
       }
       return undefined;
     },
   };
 }
 
-function stepMisfit(asked: Json, given: unknown, read: ReadShape): Misfit | undefined {
-  const [f, key, value] = isList(asked) ? asked : [];
+function validateStep(
+  requested: Json,
+  given: unknown,
+  read: ReadSchema,
+): SchemaViolation | undefined {
+  const [f, key, value] = isList(requested) ? requested : [];
   const reads = f === "r";
   const isStep =
     isListOf(given, 3) &&
@@ -206,33 +220,33 @@ function stepMisfit(asked: Json, given: unknown, read: ReadShape): Misfit | unde
     same(given[1] as Json, key!) &&
     (reads || same(given[2] as Json, value!));
   if (!isStep) {
-    const form = reads ? `["r",${stringifyJson(key)},…]` : stringifyJson(asked);
-    return { path: "", required: `${form}, as asked`, given };
+    const form = reads ? `["r",${stringifyJson(key)},…]` : stringifyJson(requested);
+    return { path: "", required: `${form} as requested`, given };
   }
-  return reads ? readMisfit(given[2], read) : undefined;
+  return reads ? validateRead(given[2], read) : undefined;
 }
 
 function isListOf(value: unknown, length: number): value is readonly unknown[] {
   return Array.isArray(value) && value.length === length;
 }
 
-/** The verdict as a workload gives it. */
-export function toldTransactions(result: TransactionsResult): WorkloadResult {
+/** Converts the transaction checker's output into a workload result. */
+export function toWorkloadResult(result: TransactionsResult): WorkloadResult {
   const { valid, anomalies, counts, not, alsoNot } = result;
   const names = Object.keys(anomalies);
-  // What rules out the most models is the worst, and a short cycle says more than a long one.
-  const complaints = names
+  // Sort by the number of consistency models ruled out, then prefer shorter cycles.
+  const problems = names
     .map((name) => ({
       name,
-      harm: ruledOutBy([name]).size,
+      severity: ruledOutBy([name]).size,
       cases: shortestFirst(anomalies[name]!),
     }))
-    .toSorted((a, b) => b.harm - a.harm || lengthOf(a.cases[0]!) - lengthOf(b.cases[0]!))
+    .toSorted((a, b) => b.severity - a.severity || lengthOf(a.cases[0]!) - lengthOf(b.cases[0]!))
     .flatMap(({ name, cases }) =>
-      someOf(
+      limitProblems(
         name,
         counts[name]!,
-        cases.map((one) => complaintOf(name, one)),
+        cases.map((one) => problemOf(name, one)),
       ),
     );
   return {
@@ -242,10 +256,10 @@ export function toldTransactions(result: TransactionsResult): WorkloadResult {
       "anomaly-types": names,
       "anomaly-counts": counts,
       anomalies: anomalies as unknown as Json,
-      not: asElleSays(not),
-      "also-not": asElleSays(alsoNot),
+      not: toElleNames(not),
+      "also-not": toElleNames(alsoNot),
     },
-    complaints,
+    problems,
   };
 }
 
@@ -257,28 +271,28 @@ function lengthOf({ transactions }: AnomalyCase): number {
   return transactions.length;
 }
 
-/** Elle asks for strict-serializable and then calls it by its other name. */
-function asElleSays(models: readonly ConsistencyModel[]): string[] {
+/** Uses Elle's output names, in which strict-serializable is called strong-serializable. */
+function toElleNames(models: readonly ConsistencyModel[]): string[] {
   return models
     .map((model) => (model === "strict-serializable" ? "strong-serializable" : model))
     .toSorted();
 }
 
-/** Transactions of a long cycle whose places a complaint tells: more do not fit a line. */
-const PLACES_TOLD_MAX = 8;
+/** Maximum number of transactions whose history positions are listed, to limit line length. */
+const POSITIONS_MAX = 8;
 
-function complaintOf(anomaly: string, { sentence, transactions }: AnomalyCase): Anomaly {
-  const places = transactions
-    .slice(0, PLACES_TOLD_MAX)
+function problemOf(anomaly: string, { sentence, transactions }: AnomalyCase): Anomaly {
+  const positions = transactions
+    .slice(0, POSITIONS_MAX)
     .map(({ transaction, process: client, invokedAt, completedAt }) => {
-      const until = completedAt === null ? "without an end" : `to ${completedAt}`;
+      const until = completedAt === null ? "onward (never completed)" : `to ${completedAt}`;
       return `T${transaction}: process ${client}, events ${invokedAt} ${until}`;
     });
-  if (transactions.length > places.length) places.push("…");
+  if (transactions.length > positions.length) positions.push("…");
   const events = transactions.map(({ invokedAt, completedAt }) => completedAt ?? invokedAt);
   return {
     anomaly,
-    what: places.length === 0 ? sentence : `${sentence} [${places.join("; ")}]`,
+    what: positions.length === 0 ? sentence : `${sentence} [${positions.join("; ")}]`,
     events: [...new Set(events)].toSorted((a, b) => a - b),
   };
 }

@@ -1,5 +1,5 @@
 /**
- * The workload `txn-list-append`: transactions that read lists and append to them.
+ * The `txn-list-append` workload: transactions that read and append to lists.
  *
  * @module
  */
@@ -7,32 +7,32 @@ import { checkListAppend } from "../checkers/transactions/list_append.ts";
 import type { TestPlan } from "../plan.ts";
 import type { Workload } from "../workload.ts";
 import {
-  toldTransactions,
+  toWorkloadResult,
   TransactionClient,
   TransactionSource,
-  withOtherSteps,
+  withStepMismatch,
 } from "./transactions.ts";
-import type { ReadShape } from "./transactions.ts";
-import { judged } from "./verdicts.ts";
+import type { ReadSchema } from "./transactions.ts";
+import { runChecker } from "./verdicts.ts";
 
-/** A key that does not exist is null. */
-const LISTS: ReadShape = {
-  required: "a list or null",
-  fits: (value) => value === null || Array.isArray(value),
+/** Reading a missing key returns null. */
+const LISTS: ReadSchema = {
+  required: "an array or null",
+  accepts: (value) => value === null || Array.isArray(value),
 };
 
-/** Makes the workload. */
+/** Creates the `txn-list-append` workload. */
 export function txnListAppend(plan: TestPlan): Workload {
-  const { consistencyModels: models, judgement } = plan;
+  const { consistencyModels: models, judgement: mode } = plan;
   return {
     name: "txn-list-append",
-    newClient: () => new TransactionClient("append", LISTS, judgement),
+    newClient: () => new TransactionClient("append", LISTS, mode),
     source: () => new TransactionSource("append", plan),
     idempotent: [],
     check: (history) =>
-      judged(() => {
-        const result = toldTransactions(checkListAppend(history, { models, judgement }));
-        return withOtherSteps(result, history, LISTS);
+      runChecker(() => {
+        const result = toWorkloadResult(checkListAppend(history, { models, mode }));
+        return withStepMismatch(result, history, LISTS);
       }),
   };
 }

@@ -1,5 +1,5 @@
 /**
- * The workload `txn-rw-register`: transactions that read and write registers.
+ * The `txn-rw-register` workload: transactions that read and write registers.
  *
  * @module
  */
@@ -7,28 +7,28 @@ import { checkRwRegister } from "../checkers/transactions/rw_register.ts";
 import type { TestPlan } from "../plan.ts";
 import type { Workload } from "../workload.ts";
 import {
-  toldTransactions,
+  toWorkloadResult,
   TransactionClient,
   TransactionSource,
-  withOtherSteps,
+  withStepMismatch,
 } from "./transactions.ts";
-import type { ReadShape } from "./transactions.ts";
-import { judged } from "./verdicts.ts";
+import type { ReadSchema } from "./transactions.ts";
+import { runChecker } from "./verdicts.ts";
 
-const VALUES: ReadShape = { required: "a value", fits: (value) => value !== undefined };
+const VALUES: ReadSchema = { required: "a value", accepts: (value) => value !== undefined };
 
-/** Makes the workload. */
+/** Creates the `txn-rw-register` workload. */
 export function txnRwRegister(plan: TestPlan): Workload {
-  const { consistencyModels: models, judgement } = plan;
+  const { consistencyModels: models, judgement: mode } = plan;
   return {
     name: "txn-rw-register",
-    newClient: () => new TransactionClient("w", VALUES, judgement),
+    newClient: () => new TransactionClient("w", VALUES, mode),
     source: () => new TransactionSource("w", plan),
     idempotent: [],
     check: (history) =>
-      judged(() => {
-        const result = toldTransactions(checkRwRegister(history, { models, judgement }));
-        return withOtherSteps(result, history, VALUES);
+      runChecker(() => {
+        const result = toWorkloadResult(checkRwRegister(history, { models, mode }));
+        return withStepMismatch(result, history, VALUES);
       }),
   };
 }

@@ -1,15 +1,16 @@
 /**
- * Unique ids: clients ask nodes for ids, which may be anything, but never the same again.
+ * The `unique-ids` workload: clients request IDs, which may be any JSON value but must be globally
+ * unique.
  *
  * @module
  */
-import type { HistoryEvent, Judgement } from "../checkers/history.ts";
+import type { HistoryEvent, CheckMode } from "../checkers/history.ts";
 import { type DuplicatedId, uniqueIds as checkUniqueIds } from "../checkers/unique_ids.ts";
 import type { TestPlan } from "../plan.ts";
 import type { Client, Anomaly, Workload, WorkloadResult } from "../workload.ts";
-import { anything, checkAnswer } from "./answer.ts";
-import { COMPLAINTS_MAX, judged, keyOf, someOf } from "./verdicts.ts";
-import { whoAndWhen } from "./words.ts";
+import { anything, validateResponse } from "./response_schema.ts";
+import { PROBLEMS_MAX, runChecker, keyOf, limitProblems } from "./verdicts.ts";
+import { formatProcessAt } from "./format.ts";
 import { quote } from "../../../robots/engine/format.ts";
 
 export function uniqueIds({ judgement }: TestPlan): Workload {
@@ -18,49 +19,49 @@ export function uniqueIds({ judgement }: TestPlan): Workload {
     newClient: () => CLIENT,
     source: () => ({ next: () => ({ f: "generate", value: null }) }),
     idempotent: [],
-    check: (history) => judged(() => judge(history, judgement)),
+    check: (history) => runChecker(() => checkHistory(history, judgement)),
   };
 }
 
 const CLIENT: Client = {
   *perform() {
-    const { id } = checkAnswer(yield { type: "generate" }, "generate_ok", { id: anything });
+    const { id } = validateResponse(yield { type: "generate" }, "generate_ok", { id: anything });
     return { type: "ok", value: id };
   },
 };
 
-function judge(history: readonly HistoryEvent[], judgement: Judgement): WorkloadResult {
-  const found = checkUniqueIds(history, judgement);
-  const all = found.duplicated.map((duplicate) => complaintOf(history, duplicate));
-  const complaints = someOf("duplicated", found.duplicatedCount, all);
-  if (found.valid === "unknown") {
-    const what = `none of ${found.attemptedCount} requests got an id`;
-    complaints.push({ anomaly: "nothing-generated", what, events: [] });
+function checkHistory(history: readonly HistoryEvent[], judgement: CheckMode): WorkloadResult {
+  const result = checkUniqueIds(history, judgement);
+  const all = result.duplicated.map((duplicate) => problemOf(history, duplicate));
+  const problems = limitProblems("duplicated", result.duplicatedCount, all);
+  if (result.valid === "unknown") {
+    const what = `none of ${result.attemptedCount} requests returned an id`;
+    problems.push({ anomaly: "nothing-generated", what, events: [] });
   }
   return {
-    valid: found.valid,
+    valid: result.valid,
     results: {
-      "valid?": found.valid,
-      "attempted-count": found.attemptedCount,
-      "acknowledged-count": found.acknowledgedCount,
-      "duplicated-count": found.duplicatedCount,
-      duplicated: Object.fromEntries(found.duplicated.map(({ id, count }) => [keyOf(id), count])),
-      range: found.range ?? [null, null],
+      "valid?": result.valid,
+      "attempted-count": result.attemptedCount,
+      "acknowledged-count": result.acknowledgedCount,
+      "duplicated-count": result.duplicatedCount,
+      duplicated: Object.fromEntries(result.duplicated.map(({ id, count }) => [keyOf(id), count])),
+      range: result.range ?? [null, null],
     },
-    complaints,
+    problems,
   };
 }
 
-function complaintOf(
+function problemOf(
   history: readonly HistoryEvent[],
   { id, count, operations }: DuplicatedId,
 ): Anomaly {
-  const [first, second] = operations.map((at) => whoAndWhen(history, at));
+  const [first, second] = operations.map((at) => formatProcessAt(history, at));
   return {
     anomaly: "duplicated",
-    what: `id ${quote(id)} was given out ${count} times, first to ${first}, then to ${second}`,
-    // A constant is given out in every answer.
-    events: operations.slice(0, COMPLAINTS_MAX),
+    what: `id ${quote(id)} was issued ${count} times, first to ${first}, then to ${second}`,
+    // Limit the list, since a constant ID would appear in every response.
+    events: operations.slice(0, PROBLEMS_MAX),
     value: id,
   };
 }

@@ -1,6 +1,5 @@
 /**
- * Turns findings of checkers into results: events in Maelstrom's format, and the first anomalies of each
- * kind.
+ * Helpers that convert checker findings into Maelstrom-format events and bounded lists of problems.
  *
  * @module
  */
@@ -9,11 +8,11 @@ import type { HistoryEvent, Json } from "../checkers/history.ts";
 import { isList, isRecord } from "../checkers/json_values.ts";
 import type { Anomaly, WorkloadResult } from "../workload.ts";
 
-/** Complaints of each anomaly: who has read these knows what is wrong. All are counted. */
-export const COMPLAINTS_MAX = 10;
+/** Maximum number of problems listed per anomaly type. The rest are only counted. */
+export const PROBLEMS_MAX = 10;
 
-/** Runs a checker. If it cannot read the history, the verdict is `unknown`. */
-export function judged(check: () => WorkloadResult): WorkloadResult {
+/** Runs a checker. If it throws on an invalid history, the verdict is `unknown`. */
+export function runChecker(check: () => WorkloadResult): WorkloadResult {
   try {
     return check();
   } catch (error) {
@@ -21,20 +20,21 @@ export function judged(check: () => WorkloadResult): WorkloadResult {
     return {
       valid: "unknown",
       results: { "valid?": "unknown", error: what },
-      complaints: [{ anomaly: "unreadable-history", what, events: [] }],
+      problems: [{ anomaly: "unreadable-history", what, events: [] }],
     };
   }
 }
 
-/** The first complaints of an anomaly, and how many there are in all when those are not all. */
-export function someOf(anomaly: string, total: number, all: readonly Anomaly[]): Anomaly[] {
-  const some = all.slice(0, COMPLAINTS_MAX);
-  const count = total - some.length;
-  if (count > 0) some.push({ anomaly, what: `${count} more: ${total} in all`, events: [], count });
-  return some;
+/** Truncates a list of problems and appends a summary entry if any were omitted. */
+export function limitProblems(anomaly: string, total: number, all: readonly Anomaly[]): Anomaly[] {
+  const listed = all.slice(0, PROBLEMS_MAX);
+  const count = total - listed.length;
+  if (count > 0)
+    listed.push({ anomaly, what: `${count} more (${total} total)`, events: [], count });
+  return listed;
 }
 
-/** An event of a history as results.json shows it. */
+/** Converts a history event to its results.json format. */
 export function eventOf(history: readonly HistoryEvent[], at: number): { [key: string]: Json } {
   const { process, type, f, value, timeNs, final, error } = history[at]!;
   return {
@@ -49,7 +49,7 @@ export function eventOf(history: readonly HistoryEvent[], at: number): { [key: s
   };
 }
 
-/** Positions of an operation's events, when one of them is known. */
+/** Returns the invocation and completion indexes of an operation, given either one. */
 export function eventsOf(history: readonly HistoryEvent[], at: number): number[] {
   const { process, type } = history[at]!;
   const step = type === "invoke" ? 1 : -1;
@@ -59,15 +59,18 @@ export function eventsOf(history: readonly HistoryEvent[], at: number): number[]
   return step === 1 ? [at, other] : [other, at];
 }
 
-/** A value as the key of an object in results.json: Clojure's way to write it, strings as they are. */
+/**
+ * Formats a value as a results.json object key. Strings are unchanged, and other values use Clojure
+ * notation.
+ */
 export function keyOf(value: Json): string {
-  return typeof value === "string" ? value : written(value);
+  return typeof value === "string" ? value : toEdn(value);
 }
 
-function written(value: Json): string {
-  if (isList(value)) return `[${value.map(written).join(" ")}]`;
+function toEdn(value: Json): string {
+  if (isList(value)) return `[${value.map(toEdn).join(" ")}]`;
   if (!isRecord(value)) return value === null ? "nil" : stringifyJson(value);
   return `{${Object.entries(value)
-    .map(([key, item]) => `:${key} ${written(item)}`)
+    .map(([key, item]) => `:${key} ${toEdn(item)}`)
     .join(", ")}}`;
 }

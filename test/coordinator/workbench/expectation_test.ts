@@ -1,4 +1,8 @@
-/** @module */
+/**
+ * Tests parsing and evaluation of `--expect` thresholds.
+ *
+ * @module
+ */
 import { describe, expect, test } from "vitest";
 import { UserError } from "../../../robots/platform/user_error.ts";
 import {
@@ -7,8 +11,8 @@ import {
   parseExpectations,
 } from "../../../coordinator/workbench/expectation.ts";
 
-describe("reading", () => {
-  test("takes comparisons apart, with or without spaces", () => {
+describe("parseExpectations", () => {
+  test("parses comparisons with or without spaces", () => {
     expect(parseExpectations("servers.msgs-per-op<30, p50 <= 400.5,workload.lost-count=0")).toEqual(
       [
         { metric: "servers.msgs-per-op", comparison: "<", bound: 30 },
@@ -18,23 +22,23 @@ describe("reading", () => {
     );
   });
 
-  test("knows every metric", () => {
+  test("accepts every listed metric", () => {
     const read = parseExpectations(METRICS.map((metric) => `${metric}>=1`).join());
     expect(read.map(({ metric }) => metric)).toEqual(METRICS);
   });
 
   test.for(["", "p50", "p50<", "p50<fast", "p50!400", "p50<400,", "p50<4e2"])(
-    "refuses %j in one line",
+    "rejects %j with a one-line error",
     (text) => {
       expect(() => parseExpectations(text)).toThrow(UserError);
       expect(() => parseExpectations(text)).toThrow(
-        /^cannot read the expectations because each must .*$/,
+        /^cannot parse expectations: each entry must .*$/,
       );
     },
   );
 
   test.for(["p51<1", "servers.p50<1", "workload.<1", "latency<1", "constructor<1"])(
-    "refuses the metric of %j and lists those there are",
+    "rejects the unknown metric in %j and lists the valid ones",
     (text) => {
       expect(() => parseExpectations(text)).toThrow(/must be one of servers\.msgs-per-op .* rate/);
     },
@@ -47,14 +51,14 @@ test.for([
   [">", [false, false, true]],
   [">=", [false, true, true]],
   ["=", [false, true, false]],
-] as const)("%s compares 1, 2 and 3 with 2", ([comparison, met]) => {
+] as const)("evaluates %s for values below, at and above the bound", ([comparison, met]) => {
   const results = [1, 2, 3].flatMap((actual) =>
     evaluate([{ metric: "p50", comparison, bound: 2 }], () => actual),
   );
   expect(results.map((each) => each.met)).toEqual(met);
 });
 
-test("what a run does not have is not met", () => {
+test("an expectation on a missing metric is unmet", () => {
   const [result] = evaluate(parseExpectations("p50>=0"), () => undefined);
   expect(result).toMatchObject({ met: false, actual: undefined });
 });

@@ -1,6 +1,4 @@
-/**
- * Goal: numbers beyond 2^53 go through a whole test, its services and its files as they are.
- */
+/** Tests that integers above 2^53 keep their precision in workloads, services and result files. */
 import { describe, expect, it } from "vitest";
 
 import { keyValueRequest } from "../../../coordinator/workbench/services/key_value_request.ts";
@@ -21,7 +19,7 @@ const PLAN: TestPlan = {
   rate: 50,
 };
 
-/** 41 bits of milliseconds, 10 of the node, 12 that count. */
+/** A Snowflake ID: 41 timestamp bits, 10 node bits and 12 sequence bits. */
 const FIRST_ID = 2_133_784_882_202_038_272n;
 
 async function run(changes: Partial<TestPlan>, program: NodeProgram) {
@@ -29,11 +27,11 @@ async function run(changes: Partial<TestPlan>, program: NodeProgram) {
     plan: { ...PLAN, ...changes },
     program,
   });
-  const told = outcome.complaints.map(({ what }) => what);
-  return { ...outcome, told, script, trace };
+  const descriptions = outcome.problems.map(({ what }) => what);
+  return { ...outcome, descriptions, script, trace };
 }
 
-/** Ids that go up by one, `times` each. */
+/** Creates a node that issues consecutive IDs, repeating each one `times` times. */
 function snowflakes(times: number): NodeProgram {
   return (node) => {
     let count = 0;
@@ -44,24 +42,24 @@ function snowflakes(times: number): NodeProgram {
   };
 }
 
-describe("ids", () => {
-  it("are different when their last digit is", async () => {
-    const { valid, told, results } = await run({ workload: "unique-ids" }, snowflakes(1));
-    expect([valid, told]).toEqual([true, []]);
+describe("64-bit IDs", () => {
+  it("treats IDs that differ only in the last digit as distinct", async () => {
+    const { valid, descriptions, results } = await run({ workload: "unique-ids" }, snowflakes(1));
+    expect([valid, descriptions]).toEqual([true, []]);
     expect(stringifyJson(results)).toContain(`"range":[${FIRST_ID},`);
   });
 
-  it("that are given out twice are told with all digits", async () => {
-    const { valid, told } = await run({ workload: "unique-ids" }, snowflakes(2));
+  it("reports a duplicate ID with all of its digits", async () => {
+    const { valid, descriptions } = await run({ workload: "unique-ids" }, snowflakes(2));
     expect(valid).toBe(false);
-    expect(told[0]).toContain(`id ${FIRST_ID} was given out 2 times`);
+    expect(descriptions[0]).toContain(`id ${FIRST_ID} was issued 2 times`);
   });
 });
 
-describe("a log with nanoseconds as offsets", () => {
+describe("kafka log with nanosecond offsets", () => {
   const START_NS = 1_765_984_653_123_456_789n;
 
-  /** One node with everything in memory. */
+  /** Single-node in-memory log. */
   function log(node: Node): void {
     const sent = new Map<string, [offset: bigint, message: unknown][]>();
     const committed = new Map<string, number | bigint>();
@@ -92,11 +90,14 @@ describe("a log with nanoseconds as offsets", () => {
     });
   }
 
-  it.each(["compat", "strict"] as const)("is valid, judged %s", async (judgement) => {
-    const { valid, told, stats, script, trace } = await run({ workload: "kafka", judgement }, log);
-    expect([valid, told]).toEqual([true, []]);
+  it.each(["compat", "strict"] as const)("passes in %s mode", async (judgement) => {
+    const { valid, descriptions, stats, script, trace } = await run(
+      { workload: "kafka", judgement },
+      log,
+    );
+    expect([valid, descriptions]).toEqual([true, []]);
     expect(stats.okCount).toBeGreaterThan(100);
-    // What clients commit are such numbers, and a replay asks for the same again.
+    // Committed offsets are big integers and must survive a round trip through the replay file.
     const file = { plan: PLAN, script, trace, module: "n.ts", anomaly: "none" };
     expect(parseReplay(replayText(TEST_REPLAY, file), TEST_REPLAY)).toMatchObject({
       replay: { script },
@@ -105,25 +106,28 @@ describe("a log with nanoseconds as offsets", () => {
 });
 
 describe("services", () => {
-  it.each(["lin-kv", "seq-kv", "lww-kv"])("%s keeps and compares them", async (service) => {
-    const seen: unknown[] = [];
-    const { valid } = await run({ workload: "echo", rate: 1, concurrency: 1 }, (node) => {
-      const kv = node.kv(service);
-      node.on("echo", async ({ body }) => {
-        const key = FIRST_ID + BigInt(seen.length);
-        await kv.write(key, FIRST_ID);
-        const wrong = await kv.compareAndSet(key, FIRST_ID + 1n, 0).catch(() => false);
-        seen.push([wrong, service === "lww-kv" ? FIRST_ID : await kv.read(key)]);
-        return { type: "echo_ok", echo: body["echo"] };
+  it.each(["lin-kv", "seq-kv", "lww-kv"])(
+    "%s stores and compares big integers exactly",
+    async (service) => {
+      const seen: unknown[] = [];
+      const { valid } = await run({ workload: "echo", rate: 1, concurrency: 1 }, (node) => {
+        const kv = node.kv(service);
+        node.on("echo", async ({ body }) => {
+          const key = FIRST_ID + BigInt(seen.length);
+          await kv.write(key, FIRST_ID);
+          const wrong = await kv.compareAndSet(key, FIRST_ID + 1n, 0).catch(() => false);
+          seen.push([wrong, service === "lww-kv" ? FIRST_ID : await kv.read(key)]);
+          return { type: "echo_ok", echo: body["echo"] };
+        });
       });
-    });
-    expect(valid).toBe(true);
-    expect(seen.length).toBeGreaterThan(1);
-    expect(new Set(seen.map(String))).toEqual(new Set([`false,${FIRST_ID}`]));
-  });
+      expect(valid).toBe(true);
+      expect(seen.length).toBeGreaterThan(1);
+      expect(new Set(seen.map(String))).toEqual(new Set([`false,${FIRST_ID}`]));
+    },
+  );
 
-  it("give back a float as a float", () => {
-    // Python tells 1.7659846531234568e+18 from the whole number of these digits.
+  it("preserves a large float instead of converting it to an integer", () => {
+    // Python distinguishes 1.7659846531234568e+18 from the equivalent integer.
     const line =
       '{"src":"n0","dest":"lin-kv","body":{"type":"write","key":"x","value":1.7659846531234568e+18}}';
     const message = readMessage(line);
@@ -134,12 +138,12 @@ describe("services", () => {
   });
 });
 
-it("are in the log of messages what they were, and are found there", () => {
-  const pieces: string[] = [];
-  const log = new MessageLog((lines) => pieces.push(lines));
+it("preserves big integers in the message log and finds them by value", () => {
+  const chunks: string[] = [];
+  const log = new MessageLog((lines) => chunks.push(lines));
   const body = { type: "generate_ok", in_reply_to: FIRST_ID + 1n, id: FIRST_ID };
   log.sent({ id: 0, src: "n0", dest: "c1", body }, 5);
   log.flush();
-  const [event] = readMessages(pieces, String(FIRST_ID));
+  const [event] = readMessages(chunks, String(FIRST_ID));
   expect(event?.body).toEqual(body satisfies Json);
 });

@@ -1,5 +1,5 @@
 /**
- * Runs of Maelstrom as it recorded and judged them (test/oracle/maelstrom).
+ * Loads histories and results recorded by Maelstrom (test/oracle/maelstrom).
  *
  * @module
  */
@@ -10,11 +10,11 @@ import type { HistoryEvent } from "../../../coordinator/workbench/checkers/histo
 export interface RecordedRun {
   readonly name: string;
   readonly results: RecordedResults;
-  /** Of clients; the nemesis is left out. */
+  /** Client events only, without nemesis events. */
   readonly history: readonly HistoryEvent[];
 }
 
-/** What is compared of results.json. */
+/** The parts of results.json that tests compare. */
 export interface RecordedResults {
   readonly availability: object;
   readonly net: { readonly [side: string]: RecordedCounts };

@@ -1,6 +1,4 @@
-/**
- * Goal: every test is kept under a name of its own, and a list of them says what became of each.
- */
+/** Tests creating and listing stored runs. */
 import { mkdirSync, readFileSync, readlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
@@ -11,8 +9,8 @@ import { tempDirectory } from "../../support/hearsay.ts";
 const NOW = new Date("2026-11-20T20:13:03.123Z");
 const ECHO = { workload: "echo", seed: "7" } as const;
 
-describe("a stored run", () => {
-  test("has a folder named for its workload, time and seed, and is the latest", async () => {
+describe("openStore", () => {
+  test("names the directory by workload, time and seed, and updates latest", async () => {
     const dir = tempDirectory();
     const run = await openStore(dir, ECHO, NOW);
     expect(run.path).toBe(join(dir, "echo", "20261120T201303.123Z-7"));
@@ -20,7 +18,7 @@ describe("a stored run", () => {
     expect(readlinkSync(join(dir, "latest"))).toBe(join("g-set", "20261120T201303.123Z-8"));
   });
 
-  test("keeps what is written, at once or bit by bit", async () => {
+  test("writes files from a string or a stream", async () => {
     const run = await openStore(tempDirectory(), ECHO, NOW);
     await run.write("results.json", "{}");
     const log = await run.stream("node-logs/n0.log");
@@ -30,38 +28,40 @@ describe("a stored run", () => {
     expect(readFileSync(join(run.path, "node-logs/n0.log"), "utf8")).toBe("one\ntwo\n");
   });
 
-  test("never shares its folder with one that began in the same millisecond", async () => {
+  test("creates distinct directories for runs that start in the same millisecond", async () => {
     const dir = tempDirectory();
     const runs = await Promise.all([1, 2, 3].map(() => openStore(dir, ECHO, NOW)));
     expect(new Set(runs.map(({ path }) => path)).size).toBe(3);
   });
 
   test.each(["../x", "/etc/x", "a/b/c", "..", "", "a\\b", ".hidden"])(
-    "refuses a file named %j",
+    "rejects the file name %j",
     async (name) => {
       const run = await openStore(tempDirectory(), ECHO, NOW);
-      await expect(run.write(name, "")).rejects.toThrow(/its name must be plain/);
+      await expect(run.write(name, "")).rejects.toThrow(
+        /file name must be a portable relative path/,
+      );
     },
   );
 
-  test("takes any seed", async () => {
+  test("sanitizes a long or unsafe seed in the directory name", async () => {
     const dir = tempDirectory();
     const run = await openStore(dir, { workload: "echo", seed: `../${"x".repeat(500)}` }, NOW);
     expect(run.path.startsWith(join(dir, "echo", "20261120T201303.123Z-_"))).toBe(true);
     expect(fileName("..")).toBe("_");
   });
 
-  test("says in one line that it cannot be written", async () => {
+  test("throws a one-line error when the store is not writable", async () => {
     const file = join(tempDirectory(), "file");
     writeFileSync(file, "");
     await expect(openStore(file, ECHO, NOW)).rejects.toThrow(
-      /^cannot store the test because .*: got E/,
+      /^cannot store results: .* is not writable \(E/,
     );
   });
 });
 
-describe("the list", () => {
-  test("has the newest first, with its verdict, and passes over what is no run", async () => {
+describe("listRuns", () => {
+  test("lists runs newest first with their verdicts and skips other directories", async () => {
     const dir = tempDirectory();
     const older = await openStore(dir, ECHO, NOW);
     await older.write("results.json", '{"valid?":false,"net":{"servers":{"msgs-per-op":2.5}}}');
@@ -87,9 +87,9 @@ describe("the list", () => {
     ]);
   });
 
-  test("says in one line that there is no store", async () => {
+  test("throws a one-line error when the store does not exist", async () => {
     await expect(listRuns(join(tempDirectory(), "none"))).rejects.toThrow(
-      /the store must be a folder/,
+      /is not a readable directory/,
     );
   });
 });

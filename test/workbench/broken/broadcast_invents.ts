@@ -1,16 +1,17 @@
 /**
- * Shows a message that nobody has broadcast: `phantom`. The original checker does not mind.
+ * Returns a message that was never broadcast. Expected anomaly: `phantom`. Maelstrom misses this
+ * bug.
  *
  * @module
  */
 import type { Node } from "../../../robots/node/node.ts";
-import { answering } from "../parts/answering.ts";
-import broadcast from "../right/broadcast.ts";
+import { mapResponses } from "../parts/intercept.ts";
+import broadcast from "../correct/broadcast.ts";
 
 export default (node: Node): void =>
   broadcast(
-    answering(node, "read", (answer) => ({
-      ...answer,
-      messages: [...(answer["messages"] as unknown[]), -1],
+    mapResponses(node, "read", (response) => ({
+      ...response,
+      messages: [...(response["messages"] as unknown[]), -1],
     })),
   );

@@ -1,5 +1,5 @@
 /**
- * Tells each message to all others once. What a partition or a lossy link swallows is `lost`.
+ * Sends each message to its peers once, without retrying after drops. Expected anomaly: `lost`.
  *
  * @module
  */

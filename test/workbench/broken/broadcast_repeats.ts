@@ -1,6 +1,6 @@
 /**
- * Keeps a list where it should keep a set: what comes twice is `duplicated` in its reads. The original
- * checker does not mind.
+ * Does not deduplicate messages that the network delivers twice. Expected anomaly: `duplicated`.
+ * Maelstrom misses this bug.
  *
  * @module
  */

@@ -1,15 +1,15 @@
 /**
- * Breaks at its tenth request: `crash`.
+ * Throws on its tenth request. Expected anomaly: `crash`.
  *
  * @module
  */
 import type { Node } from "../../../robots/node/node.ts";
 
 export default (node: Node): void => {
-  let heard = 0;
+  let requests = 0;
   node.on("echo", ({ body }) => {
-    heard += 1;
-    if (heard === 10) throw new Error("ten are too many");
+    requests += 1;
+    if (requests === 10) throw new Error("crash on tenth request");
     return { type: "echo_ok", echo: body["echo"] };
   });
 };

@@ -1,5 +1,5 @@
 /**
- * Says more than it was asked for, and answers are closed: `malformed-answer`.
+ * Adds a field that the response schema does not allow. Expected anomaly: `malformed-answer`.
  *
  * @module
  */

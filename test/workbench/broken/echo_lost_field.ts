@@ -1,5 +1,5 @@
 /**
- * Answers, but does not say what: `malformed-answer`.
+ * Omits the `echo` field from its responses. Expected anomaly: `malformed-answer`.
  *
  * @module
  */

@@ -1,13 +1,14 @@
 /**
- * Answers every echo in a way that no client takes; its argument says how. To a client that is silence.
+ * Responds with an incorrect `in_reply_to` or `dest`, selected by the first argument, so that
+ * clients time out.
  *
  * @module
  */
 import type { Node } from "../../../robots/node/node.ts";
 
-type Answer = readonly [in_reply_to: unknown, to?: string];
+type Addressing = readonly [in_reply_to: unknown, to?: string];
 
-const ANSWERS: Readonly<Record<string, (id: number, client: string) => Answer>> = {
+const VARIANTS: Readonly<Record<string, (id: number, client: string) => Addressing>> = {
   text: (id) => [String(id)],
   none: () => [undefined],
   zero: () => [0],
@@ -18,9 +19,9 @@ const ANSWERS: Readonly<Record<string, (id: number, client: string) => Answer>> 
 };
 
 export default (node: Node): void => {
-  const answer = ANSWERS[node.args[0]!]!;
+  const response = VARIANTS[node.args[0]!]!;
   node.on("echo", ({ src, body }) => {
-    const [id, to = src] = answer(Number(body.msg_id), src);
+    const [id, to = src] = response(Number(body.msg_id), src);
     node.send(to, { type: "echo_ok", echo: body["echo"], in_reply_to: id });
   });
 };

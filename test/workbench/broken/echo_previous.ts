@@ -1,5 +1,5 @@
 /**
- * Says what it heard the time before: `wrong-echo`.
+ * Returns the previous request's payload. Expected anomaly: `wrong-echo`.
  *
  * @module
  */

@@ -1,6 +1,6 @@
 /**
- * Two that ask at the same time get each other's answer: `wrong-echo`. With one client at a time nothing
- * is to be seen.
+ * Swaps the responses to concurrent requests, so it fails only with multiple clients. Expected
+ * anomaly: `wrong-echo`.
  *
  * @module
  */
@@ -10,21 +10,21 @@ import type { Node } from "../../../robots/node/node.ts";
 const WAIT_MS = 50;
 
 export default (node: Node): void => {
-  let alone: Message | undefined;
-  const answer = (to: Message, echo: unknown): void => node.reply(to, { type: "echo_ok", echo });
+  let pending: Message | undefined;
+  const respond = (to: Message, echo: unknown): void => node.reply(to, { type: "echo_ok", echo });
   node.on("echo", (request) => {
-    const other = alone;
+    const other = pending;
     if (other !== undefined) {
-      alone = undefined;
-      answer(request, other.body["echo"]);
-      answer(other, request.body["echo"]);
+      pending = undefined;
+      respond(request, other.body["echo"]);
+      respond(other, request.body["echo"]);
       return;
     }
-    alone = request;
+    pending = request;
     node.after(WAIT_MS, () => {
-      if (alone !== request) return;
-      alone = undefined;
-      answer(request, request.body["echo"]);
+      if (pending !== request) return;
+      pending = undefined;
+      respond(request, request.body["echo"]);
     });
   });
 };

@@ -1,5 +1,5 @@
 /**
- * Reads the sum and writes a greater one, whatever others wrote in between: additions are missing in the
+ * Updates the sum without compare-and-set, losing concurrent additions. Expected anomaly:
  * `final-read`.
  *
  * @module

@@ -1,6 +1,6 @@
 /**
- * Tells each addition until it is confirmed, and adds it each time that it hears of it: when messages or
- * confirmations get lost, reads become impossibly large, `impossible-read` and `final-read`.
+ * Retries additions without deduplicating them, so dropped acknowledgments inflate the sum.
+ * Expected anomalies: `impossible-read` and `final-read`.
  *
  * @module
  */
@@ -10,12 +10,12 @@ const TIMEOUT_MS = 100;
 
 export default (node: Node): void => {
   let sum = 0;
-  const tell = (peer: string, delta: number): void => {
-    node.rpc(peer, { type: "learn", delta }, TIMEOUT_MS).catch(() => tell(peer, delta));
+  const replicate = (peer: string, delta: number): void => {
+    node.rpc(peer, { type: "learn", delta }, TIMEOUT_MS).catch(() => replicate(peer, delta));
   };
   node.on<{ delta: number }>("add", ({ body: { delta } }) => {
     sum += delta;
-    for (const peer of node.peers) tell(peer, delta);
+    for (const peer of node.peers) replicate(peer, delta);
     return { type: "add_ok" };
   });
   node.on<{ delta: number }>("learn", ({ body }) => {

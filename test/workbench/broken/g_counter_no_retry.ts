@@ -1,5 +1,5 @@
 /**
- * Tells each addition to all others once. What a partition or a lossy link swallows is missing in the
+ * Sends each addition to its peers once, without retrying after drops. Expected anomaly:
  * `final-read`.
  *
  * @module

@@ -1,18 +1,10 @@
 /**
- * Acknowledges every tenth element and does nothing else with it: `lost`.
+ * Acknowledges but discards every tenth element. Expected anomaly: `lost`.
  *
  * @module
  */
 import type { Node } from "../../../robots/node/node.ts";
-import { handling } from "../parts/answering.ts";
-import gSet from "../right/g_set.ts";
+import { dropEveryTenth } from "../parts/intercept.ts";
+import gSet from "../correct/g_set.ts";
 
-export default (node: Node): void => {
-  let heard = 0;
-  gSet(
-    handling(node, "add", async (request, handle) => {
-      heard += 1;
-      return heard % 10 === 0 ? { type: "add_ok" } : handle(request);
-    }),
-  );
-};
+export default (node: Node): void => gSet(dropEveryTenth(node, "add"));

@@ -1,28 +1,28 @@
 /**
- * Leaves something out of every third read as long as elements are added: a client sees an element and
- * then does not, `forgotten`. The original checker takes it for a node that lags.
+ * Omits an element from every third read until additions stop. Expected anomaly: `forgotten`.
+ * Maelstrom treats this as replication lag.
  *
  * @module
  */
 import type { Node } from "../../../robots/node/node.ts";
-import { answering } from "../parts/answering.ts";
-import gSet from "../right/g_set.ts";
+import { mapResponses } from "../parts/intercept.ts";
+import gSet from "../correct/g_set.ts";
 
-/** After the last addition. */
+/** Time after the last addition at which reads become correct. */
 const QUIET_MS = 5000;
 
 export default (node: Node): void => {
   let addedMs = 0;
   let reads = 0;
-  const attentive = answering(node, "add", (answer) => {
+  const tracked = mapResponses(node, "add", (response) => {
     addedMs = node.now();
-    return answer;
+    return response;
   });
   gSet(
-    answering(attentive, "read", (answer) => {
+    mapResponses(tracked, "read", (response) => {
       reads += 1;
-      if (reads % 3 !== 0 || node.now() > addedMs + QUIET_MS) return answer;
-      return { ...answer, value: (answer["value"] as unknown[]).slice(1) };
+      if (reads % 3 !== 0 || node.now() > addedMs + QUIET_MS) return response;
+      return { ...response, value: (response["value"] as unknown[]).slice(1) };
     }),
   );
 };

@@ -1,16 +1,17 @@
 /**
- * Guesses what will be added next: `phantom`. The original checker does not mind.
+ * Returns an element that has not been added yet. Expected anomaly: `phantom`. Maelstrom misses
+ * this bug.
  *
  * @module
  */
 import type { Node } from "../../../robots/node/node.ts";
-import { answering } from "../parts/answering.ts";
-import gSet from "../right/g_set.ts";
+import { mapResponses } from "../parts/intercept.ts";
+import gSet from "../correct/g_set.ts";
 
 export default (node: Node): void =>
   gSet(
-    answering(node, "read", (answer) => {
-      const value = answer["value"] as number[];
-      return { ...answer, value: [...value, Math.max(0, ...value) + 10] };
+    mapResponses(node, "read", (response) => {
+      const value = response["value"] as number[];
+      return { ...response, value: [...value, Math.max(0, ...value) + 10] };
     }),
   );

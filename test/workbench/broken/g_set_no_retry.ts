@@ -1,5 +1,5 @@
 /**
- * Tells each element to all others once. What a partition or a lossy link swallows is `lost`.
+ * Sends each element to its peers once, without retrying after drops. Expected anomaly: `lost`.
  *
  * @module
  */

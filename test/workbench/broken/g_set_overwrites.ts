@@ -1,5 +1,5 @@
 /**
- * Takes the longer of two sets for the newer one, where it should join them: `lost`.
+ * Keeps the larger of two sets instead of their union. Expected anomaly: `lost`.
  *
  * @module
  */

@@ -1,16 +1,16 @@
 /**
- * Shows its first element twice: `duplicated`. The original checker does not mind.
+ * Returns its first element twice. Expected anomaly: `duplicated`. Maelstrom misses this bug.
  *
  * @module
  */
 import type { Node } from "../../../robots/node/node.ts";
-import { answering } from "../parts/answering.ts";
-import gSet from "../right/g_set.ts";
+import { mapResponses } from "../parts/intercept.ts";
+import gSet from "../correct/g_set.ts";
 
 export default (node: Node): void =>
   gSet(
-    answering(node, "read", (answer) => {
-      const value = answer["value"] as unknown[];
-      return { ...answer, value: [...value.slice(0, 1), ...value] };
+    mapResponses(node, "read", (response) => {
+      const value = response["value"] as unknown[];
+      return { ...response, value: [...value.slice(0, 1), ...value] };
     }),
   );

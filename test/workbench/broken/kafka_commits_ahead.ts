@@ -1,19 +1,19 @@
 /**
- * Lists offsets as committed that no message has: `committed-unsent`. The original checker does not look
- * at commits.
+ * Reports committed offsets beyond the end of the log. Expected anomaly: `committed-unsent`.
+ * Maelstrom does not check commits.
  *
  * @module
  */
 import type { Node } from "../../../robots/node/node.ts";
-import { answering } from "../parts/answering.ts";
-import kafka from "../right/kafka.ts";
+import { mapResponses } from "../parts/intercept.ts";
+import kafka from "../correct/kafka.ts";
 
 export default (node: Node): void =>
   kafka(
-    answering(node, "list_committed_offsets", (answer) => ({
-      ...answer,
+    mapResponses(node, "list_committed_offsets", (response) => ({
+      ...response,
       offsets: Object.fromEntries(
-        Object.entries(answer["offsets"] as Record<string, number>).map(([key, offset]) => [
+        Object.entries(response["offsets"] as Record<string, number>).map(([key, offset]) => [
           key,
           offset + 1000,
         ]),

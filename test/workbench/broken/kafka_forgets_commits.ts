@@ -1,12 +1,12 @@
 /**
- * Acknowledges commits and knows of none afterwards: `committed-backwards`. The original checker does not
- * look at commits.
+ * Acknowledges commits but never lists them. Expected anomaly: `committed-backwards`. Maelstrom
+ * does not check commits.
  *
  * @module
  */
 import type { Node } from "../../../robots/node/node.ts";
-import { answering } from "../parts/answering.ts";
-import kafka from "../right/kafka.ts";
+import { mapResponses } from "../parts/intercept.ts";
+import kafka from "../correct/kafka.ts";
 
 export default (node: Node): void =>
-  kafka(answering(node, "list_committed_offsets", (answer) => ({ ...answer, offsets: {} })));
+  kafka(mapResponses(node, "list_committed_offsets", (response) => ({ ...response, offsets: {} })));

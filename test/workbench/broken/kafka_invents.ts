@@ -1,18 +1,19 @@
 /**
- * Shows a message that nobody has sent: `phantom`. The original checker throws.
+ * Returns a message that was never sent. Expected anomaly: `phantom`. Maelstrom's checker throws on
+ * this history.
  *
  * @module
  */
 import type { Node } from "../../../robots/node/node.ts";
-import { answering } from "../parts/answering.ts";
-import kafka from "../right/kafka.ts";
+import { mapResponses } from "../parts/intercept.ts";
+import kafka from "../correct/kafka.ts";
 
 export default (node: Node): void =>
   kafka(
-    answering(node, "poll", (answer) => ({
-      ...answer,
+    mapResponses(node, "poll", (response) => ({
+      ...response,
       msgs: Object.fromEntries(
-        Object.entries(answer["msgs"] as Record<string, [number, unknown][]>).map(
+        Object.entries(response["msgs"] as Record<string, [number, unknown][]>).map(
           ([key, messages]) => [
             key,
             messages.map(([offset, message]) => [offset, offset === 7 ? -1 : message]),

@@ -1,5 +1,5 @@
 /**
- * Every node counts its own offsets and tells the others: two messages have the same offset,
+ * Assigns offsets locally on each node, so that they collide. Expected anomaly:
  * `inconsistent-offsets`.
  *
  * @module

@@ -1,20 +1,20 @@
 /**
- * Acknowledges every message and never shows every tenth, though it shows later ones: `lost-write`.
+ * Acknowledges all messages but omits every tenth from polls. Expected anomaly: `lost-write`.
  *
  * @module
  */
 import type { Node } from "../../../robots/node/node.ts";
-import { answering } from "../parts/answering.ts";
-import kafka from "../right/kafka.ts";
+import { mapResponses } from "../parts/intercept.ts";
+import kafka from "../correct/kafka.ts";
 
 type Messages = Record<string, [offset: number, message: number][]>;
 
 export default (node: Node): void =>
   kafka(
-    answering(node, "poll", (answer) => ({
-      ...answer,
+    mapResponses(node, "poll", (response) => ({
+      ...response,
       msgs: Object.fromEntries(
-        Object.entries(answer["msgs"] as Messages).map(([key, messages]) => [
+        Object.entries(response["msgs"] as Messages).map(([key, messages]) => [
           key,
           messages.filter(([offset]) => offset % 10 !== 3),
         ]),

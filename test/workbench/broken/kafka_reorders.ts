@@ -1,18 +1,18 @@
 /**
- * Answers polls with the newest message first: `int-nonmonotonic-poll`.
+ * Returns polled messages in reverse order. Expected anomaly: `int-nonmonotonic-poll`.
  *
  * @module
  */
 import type { Node } from "../../../robots/node/node.ts";
-import { answering } from "../parts/answering.ts";
-import kafka from "../right/kafka.ts";
+import { mapResponses } from "../parts/intercept.ts";
+import kafka from "../correct/kafka.ts";
 
 export default (node: Node): void =>
   kafka(
-    answering(node, "poll", (answer) => ({
-      ...answer,
+    mapResponses(node, "poll", (response) => ({
+      ...response,
       msgs: Object.fromEntries(
-        Object.entries(answer["msgs"] as Record<string, unknown[]>).map(([key, messages]) => [
+        Object.entries(response["msgs"] as Record<string, unknown[]>).map(([key, messages]) => [
           key,
           messages.toReversed(),
         ]),

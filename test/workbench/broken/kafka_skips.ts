@@ -1,21 +1,21 @@
 /**
- * Leaves out the second message of every third answer; others get to see it: `int-poll-skip`.
+ * Omits the second message from every third poll. Expected anomaly: `int-poll-skip`.
  *
  * @module
  */
 import type { Node } from "../../../robots/node/node.ts";
-import { answering } from "../parts/answering.ts";
-import kafka from "../right/kafka.ts";
+import { mapResponses } from "../parts/intercept.ts";
+import kafka from "../correct/kafka.ts";
 
 export default (node: Node): void => {
   let polls = 0;
   kafka(
-    answering(node, "poll", (answer) => {
+    mapResponses(node, "poll", (response) => {
       polls += 1;
-      if (polls % 3 !== 0) return answer;
-      const msgs = Object.entries(answer["msgs"] as Record<string, unknown[]>);
+      if (polls % 3 !== 0) return response;
+      const msgs = Object.entries(response["msgs"] as Record<string, unknown[]>);
       return {
-        ...answer,
+        ...response,
         msgs: Object.fromEntries(msgs.map(([key, messages]) => [key, messages.toSpliced(1, 1)])),
       };
     }),

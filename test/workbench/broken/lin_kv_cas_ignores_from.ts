@@ -1,5 +1,5 @@
 /**
- * Sets whatever value the key has, though it was asked to do so from one value only: `nonlinearizable`.
+ * Applies cas without comparing the current value. Expected anomaly: `nonlinearizable`.
  *
  * @module
  */

@@ -1,18 +1,10 @@
 /**
- * Acknowledges every tenth addition and does nothing else with it: `final-read`.
+ * Acknowledges but discards every tenth addition. Expected anomaly: `final-read`.
  *
  * @module
  */
 import type { Node } from "../../../robots/node/node.ts";
-import { handling } from "../parts/answering.ts";
-import pnCounter from "../right/pn_counter.ts";
+import { dropEveryTenth } from "../parts/intercept.ts";
+import pnCounter from "../correct/pn_counter.ts";
 
-export default (node: Node): void => {
-  let heard = 0;
-  pnCounter(
-    handling(node, "add", async (request, handle) => {
-      heard += 1;
-      return heard % 10 === 0 ? { type: "add_ok" } : handle(request);
-    }),
-  );
-};
+export default (node: Node): void => pnCounter(dropEveryTenth(node, "add"));

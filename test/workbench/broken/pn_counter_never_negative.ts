@@ -1,17 +1,16 @@
 /**
- * Refuses to show less than nothing: `final-read`, when the sum is negative. The true sum of every read
- * is a possible one otherwise.
+ * Clamps reads to zero, so it fails only when the sum is negative. Expected anomaly: `final-read`.
  *
  * @module
  */
 import type { Node } from "../../../robots/node/node.ts";
-import { answering } from "../parts/answering.ts";
-import pnCounter from "../right/pn_counter.ts";
+import { mapResponses } from "../parts/intercept.ts";
+import pnCounter from "../correct/pn_counter.ts";
 
 export default (node: Node): void =>
   pnCounter(
-    answering(node, "read", (answer) => ({
-      ...answer,
-      value: Math.max(0, Number(answer["value"])),
+    mapResponses(node, "read", (response) => ({
+      ...response,
+      value: Math.max(0, Number(response["value"])),
     })),
   );

@@ -1,6 +1,6 @@
 /**
- * Keeps one number for each node and takes the greater for the newer one, which it is not when something
- * was taken away: `final-read`.
+ * Merges per-node totals by taking the maximum, which loses decrements. Expected anomaly:
+ * `final-read`.
  *
  * @module
  */
@@ -19,8 +19,8 @@ export default (node: Node): void => {
     value: [...addedAt.values()].reduce((sum, added) => sum + added, 0),
   }));
   node.on<{ entries: [string, number][] }>("state", ({ body }) => {
-    for (const [who, added] of body.entries)
-      addedAt.set(who, Math.max(addedAt.get(who) ?? -Infinity, added));
+    for (const [nodeId, added] of body.entries)
+      addedAt.set(nodeId, Math.max(addedAt.get(nodeId) ?? -Infinity, added));
   });
   node.every(PERIOD_MS, () => {
     for (const peer of node.peers) node.send(peer, { type: "state", entries: [...addedAt] });

@@ -1,12 +1,11 @@
 /**
- * Appends at once and reads later what it has not appended to: two transactions each read what the other
- * one appended, `G1c`.
+ * Appends immediately but delays reads, so two transactions can observe each other's appends.
+ * Expected anomaly: `G1c`.
  *
  * @module
  */
 import type { Node } from "../../../robots/node/node.ts";
-
-type Operation = readonly ["r" | "append", key: number, value: unknown];
+import type { Operation } from "../parts/transactions.ts";
 
 const LATER_MS = 20;
 

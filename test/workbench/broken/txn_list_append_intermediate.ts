@@ -1,12 +1,11 @@
 /**
- * One transaction that appends at a time, but step by step, and those that only read do not wait: they see
- * others half done, `G1b`.
+ * Serializes writers but lets read-only transactions observe their intermediate states. Expected
+ * anomaly: `G1b`.
  *
  * @module
  */
 import type { Node } from "../../../robots/node/node.ts";
-
-type Operation = readonly ["r" | "append", key: number, value: unknown];
+import type { Operation } from "../parts/transactions.ts";
 
 const STEP_MS = 3;
 
@@ -29,8 +28,8 @@ export default (node: Node): void => {
   node.on<{ txn: Operation[] }>("txn", async ({ body }) => {
     if (body.txn.every(([f]) => f === "r"))
       return { type: "txn_ok", txn: await perform(body.txn, 0) };
-    const mine = turn.then(() => perform(body.txn, STEP_MS));
-    turn = mine;
-    return { type: "txn_ok", txn: await mine };
+    const result = turn.then(() => perform(body.txn, STEP_MS));
+    turn = result;
+    return { type: "txn_ok", txn: await result };
   });
 };

@@ -1,26 +1,26 @@
 /**
- * Puts an element at the end of every read that nobody has appended: `unwritten-value`.
+ * Adds a fabricated element to the reads of every tenth transaction. Expected anomaly:
+ * `unwritten-value`.
  *
  * @module
  */
 import type { Node } from "../../../robots/node/node.ts";
-import { answering } from "../parts/answering.ts";
-import txnListAppend from "../right/txn_list_append.ts";
-
-type Operation = readonly ["r" | "append", key: number, value: unknown];
+import { mapResponses } from "../parts/intercept.ts";
+import txnListAppend from "../correct/txn_list_append.ts";
+import type { Operation } from "../parts/transactions.ts";
 
 export default (node: Node): void => {
-  let heard = 0;
+  let requests = 0;
   txnListAppend(
-    answering(node, "txn", (answer) => {
-      heard += 1;
-      if (heard % 10 !== 0) return answer;
-      const txn = (answer["txn"] as Operation[]).map(([f, key, value]) => [
+    mapResponses(node, "txn", (response) => {
+      requests += 1;
+      if (requests % 10 !== 0) return response;
+      const txn = (response["txn"] as Operation[]).map(([f, key, value]) => [
         f,
         key,
-        f === "r" && Array.isArray(value) ? [...value, -heard] : value,
+        f === "r" && Array.isArray(value) ? [...value, -requests] : value,
       ]);
-      return { ...answer, txn };
+      return { ...response, txn };
     }),
   );
 };

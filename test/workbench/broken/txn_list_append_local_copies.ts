@@ -1,12 +1,11 @@
 /**
- * Every node has its own lists and tells the others what to append: the same elements stand in different
- * orders, `incompatible-order`.
+ * Replicates appends asynchronously, so nodes order the same elements differently. Expected
+ * anomaly: `incompatible-order`.
  *
  * @module
  */
 import type { Node } from "../../../robots/node/node.ts";
-
-type Operation = readonly ["r" | "append", key: number, value: unknown];
+import type { Operation } from "../parts/transactions.ts";
 
 export default (node: Node): void => {
   const lists = new Map<number, unknown[]>();

@@ -1,12 +1,11 @@
 /**
- * Performs the steps of a transaction one by one, and others in between: two transactions append to two
- * lists in opposite orders, `G0`, and much else.
+ * Interleaves the steps of concurrent transactions without isolation, which causes `G0` and other
+ * anomalies.
  *
  * @module
  */
 import type { Node } from "../../../robots/node/node.ts";
-
-type Operation = readonly ["r" | "append", key: number, value: unknown];
+import type { Operation } from "../parts/transactions.ts";
 
 const STEP_MS = 20;
 

@@ -1,12 +1,11 @@
 /**
- * Reads all lists as they were when the transaction began, also those that it has appended to:
+ * Reads from the transaction's initial snapshot, missing its own appends. Expected anomaly:
  * `internal`.
  *
  * @module
  */
 import type { Node } from "../../../robots/node/node.ts";
-
-type Operation = readonly ["r" | "append", key: number, value: unknown];
+import type { Operation } from "../parts/transactions.ts";
 
 export default (node: Node): void => {
   const lists = new Map<number, unknown[]>();

@@ -1,12 +1,11 @@
 /**
- * Answers transactions that only read from a snapshot that is some time old: serializable, but whoever
- * has been told of a write may not see it, `G-single-item-realtime`.
+ * Serves read-only transactions from a stale snapshot, which is serializable but not strictly
+ * serializable. Expected anomaly: `G-single-item-realtime`.
  *
  * @module
  */
 import type { Node } from "../../../robots/node/node.ts";
-
-type Operation = readonly ["r" | "append", key: number, value: unknown];
+import type { Operation } from "../parts/transactions.ts";
 
 const SNAPSHOT_MS = 200;
 

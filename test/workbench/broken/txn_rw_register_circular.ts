@@ -1,12 +1,11 @@
 /**
- * Writes at once and reads later what it has not written: two transactions each read what the other one
- * wrote, `G1c`.
+ * Writes immediately but delays reads, so two transactions can observe each other's writes.
+ * Expected anomaly: `G1c`.
  *
  * @module
  */
 import type { Node } from "../../../robots/node/node.ts";
-
-type Operation = readonly ["r" | "w", key: number, value: unknown];
+import type { Operation } from "../parts/transactions.ts";
 
 const LATER_MS = 20;
 

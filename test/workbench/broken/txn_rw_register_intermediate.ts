@@ -1,12 +1,10 @@
 /**
- * Writes step by step, and does not keep others from reading: they see a value that its writer writes over
- * in the same transaction, `G1b`.
+ * Exposes writes that the same transaction later overwrites. Expected anomaly: `G1b`.
  *
  * @module
  */
 import type { Node } from "../../../robots/node/node.ts";
-
-type Operation = readonly ["r" | "w", key: number, value: unknown];
+import type { Operation } from "../parts/transactions.ts";
 
 const STEP_MS = 10;
 

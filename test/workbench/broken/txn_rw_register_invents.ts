@@ -1,24 +1,23 @@
 /**
- * Reads a value now and then that nobody has written: `unwritten-value`. The original checker does not
- * mind.
+ * Occasionally returns a value that was never written. Expected anomaly: `unwritten-value`.
+ * Maelstrom misses this bug.
  *
  * @module
  */
 import type { Node } from "../../../robots/node/node.ts";
-import { answering } from "../parts/answering.ts";
-import txnRwRegister from "../right/txn_rw_register_available.ts";
-
-type Operation = readonly ["r" | "w", key: number, value: unknown];
+import { mapResponses } from "../parts/intercept.ts";
+import txnRwRegister from "../correct/txn_rw_register_available.ts";
+import type { Operation } from "../parts/transactions.ts";
 
 export default (node: Node): void => {
-  let heard = 0;
+  let requests = 0;
   txnRwRegister(
-    answering(node, "txn", (answer, { body }) => {
+    mapResponses(node, "txn", (response, { body }) => {
       const [first] = body["txn"] as Operation[];
-      heard += 1;
-      if (heard % 10 !== 0 || first?.[0] !== "r") return answer;
-      const [, ...others] = answer["txn"] as Operation[];
-      return { ...answer, txn: [["r", first[1], -heard], ...others] };
+      requests += 1;
+      if (requests % 10 !== 0 || first?.[0] !== "r") return response;
+      const [, ...others] = response["txn"] as Operation[];
+      return { ...response, txn: [["r", first[1], -requests], ...others] };
     }),
   );
 };

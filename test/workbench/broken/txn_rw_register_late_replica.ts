@@ -1,6 +1,6 @@
 /**
- * A primary with a late copy: the first value of a key is everywhere at once, later ones are half a second
- * late at the second node, which answers transactions that only read.
+ * Primary with a lagging read replica. A key's first value replicates immediately, and later values
+ * take 500 ms. Expected anomaly: `G-single-item-realtime`.
  *
  * @module
  */

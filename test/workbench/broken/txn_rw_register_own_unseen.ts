@@ -1,12 +1,11 @@
 /**
- * Reads all registers as they were when the transaction began, also those that it has written:
- * `unseen-own-write`. The original checker does not mind at read uncommitted and read committed.
+ * Reads from the transaction's initial snapshot, missing its own writes. Expected anomaly:
+ * `unseen-own-write`. Maelstrom misses this bug at read uncommitted and read committed.
  *
  * @module
  */
 import type { Node } from "../../../robots/node/node.ts";
-
-type Operation = readonly ["r" | "w", key: number, value: unknown];
+import type { Operation } from "../parts/transactions.ts";
 
 export default (node: Node): void => {
   const registers = new Map<number, unknown>();

@@ -1,18 +1,16 @@
 /**
- * Writes at once and reads as late as it can, but never what the transaction itself writes later: of two
- * that read a register and then write it each reads the other's value, so that each value comes before the
- * other, `cyclic-versions`.
+ * Writes immediately but delays reads. Two read-then-write transactions can each read the other's
+ * value, so each version appears to precede the other. Expected anomaly: `cyclic-versions`.
  *
  * @module
  */
 import type { Node } from "../../../robots/node/node.ts";
-
-type Operation = readonly ["r" | "w", key: number, value: unknown];
+import type { Operation } from "../parts/transactions.ts";
 
 const LATER_MS = 100;
 
 export default (node: Node): void => {
-  /** All values of each register, in the order of the writes. */
+  /** All values of each register, in write order. */
   const written = new Map<number, { readonly value: unknown; readonly by: Operation[] }[]>();
   node.on<{ txn: Operation[] }>("txn", async ({ body: { txn: by } }) => {
     for (const [f, key, value] of by)

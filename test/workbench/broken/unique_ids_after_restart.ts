@@ -1,5 +1,6 @@
 /**
- * Counts from 0 again in its next life: `duplicated`, when nodes are killed and not before.
+ * Resets its counter on restart, so it fails only when nodes are killed. Expected anomaly:
+ * `duplicated`.
  *
  * @module
  */

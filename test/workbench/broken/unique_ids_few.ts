@@ -1,5 +1,6 @@
 /**
- * Draws ids from so few that two are equal soon (the birthday problem): `duplicated`.
+ * Picks random IDs from a range small enough for birthday collisions. Expected anomaly:
+ * `duplicated`.
  *
  * @module
  */

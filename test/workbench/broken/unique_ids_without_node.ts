@@ -1,5 +1,5 @@
 /**
- * Counts, and every node counts the same: `duplicated`.
+ * Uses a local counter without the node ID. Expected anomaly: `duplicated`.
  *
  * @module
  */

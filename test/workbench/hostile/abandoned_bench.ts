@@ -1,5 +1,6 @@
 /**
- * A workbench that is killed from outside: it starts a hostile node and says when it answered.
+ * Minimal workbench for watchdog tests. Starts a misbehaving node, prints "ready" when it responds
+ * and waits to be killed.
  *
  * @module
  */

@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 /**
- * Nodes that nobody should have written: the first argument says what is wrong with this one. Each
- * answers `init` and `echo` as well as it can.
+ * Misbehaving node for host tests. The first argument selects the misbehavior. Most modes still
+ * respond to `init` and `echo`.
  *
  * @module
  */
@@ -22,36 +22,37 @@ const write = (data) => {
   }
 };
 const send = (dest, body) => write(`${JSON.stringify({ src: id, dest, body })}\n`);
-const stay = () => setInterval(() => {}, 1000);
+const keepAlive = () => setInterval(() => {}, 1000);
 
-const beginnings = {
+const onStartup = {
   exits() {
-    process.stderr.write("I looked around\n\x1b[31mand did not like it\x1b[0m\n");
+    process.stderr.write("starting up\n\x1b[31mfatal error\x1b[0m\n");
     process.exit(3);
   },
   dies_by_signal: () => process.kill(process.pid, "SIGSEGV"),
   deaf() {
-    stay();
-    process.stderr.write("I do not listen\n");
+    keepAlive();
+    process.stderr.write("not reading stdin\n");
     return "does not read";
   },
-  silent: () => stay(),
+  silent: () => keepAlive(),
   closes_stdout() {
     closeSync(1);
-    stay();
+    keepAlive();
   },
   closes_stdin() {
-    stay();
+    keepAlive();
     closeSync(0);
     process.stderr.write("closed\n");
     return "does not read";
   },
   ignores_signals() {
     for (const signal of ["SIGTERM", "SIGINT", "SIGHUP", "SIGQUIT"]) process.on(signal, () => {});
-    stay();
+    keepAlive();
   },
   has_children() {
-    // One in its group, without the mark; one that leaves it; and one whose parent is gone at once.
+    // Spawn an unmarked child in the same group, a child in its own group and an orphaned
+    // grandchild.
     spawn("sleep", ["600"], { stdio: "inherit", env: { ...process.env, HEARSAY_NODE: "" } });
     spawn("sleep", ["601"], { stdio: "inherit", detached: true });
     spawn("sh", ["-c", "setsid sleep 602 &"], { stdio: "inherit", detached: true });
@@ -61,7 +62,7 @@ const beginnings = {
     process.exit(0);
   },
   floods_stderr() {
-    const line = `${"a lot to say ".repeat(70)}\n`.repeat(70);
+    const line = `${"verbose logs ".repeat(70)}\n`.repeat(70);
     const more = () => process.stderr.write(line, more);
     more();
   },
@@ -90,7 +91,7 @@ const afterInit = {
     more();
   },
   ends_in_a_line() {
-    for (let i = 0; i < 3000; i++) send("n1", { type: "last words", i });
+    for (let i = 0; i < 3000; i++) send("n1", { type: "before_exit", i });
     write(`{"src": "${id}", "de`);
     process.exit(0);
   },
@@ -123,7 +124,7 @@ const afterInit = {
 };
 
 let rest = "";
-if (beginnings[mode]?.() !== "does not read") {
+if (onStartup[mode]?.() !== "does not read") {
   process.stdin.setEncoding("utf8").on("data", (chunk) => {
     const lines = (rest + chunk).split("\n");
     rest = lines.pop();

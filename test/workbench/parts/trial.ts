@@ -1,45 +1,45 @@
 /**
- * Tests of the nodes in this folder in virtual time.
+ * Runs the fixture nodes under test/workbench in virtual time.
  *
  * @module
  */
 import { join } from "node:path";
 import { badLinks, DEFAULT_PLAN, type TestPlan } from "../../../coordinator/workbench/plan.ts";
-import { type Tested, testInVirtualTime } from "../../../coordinator/workbench/run/run_test.ts";
+import { type TestResult, testInVirtualTime } from "../../../coordinator/workbench/run/run_test.ts";
 import type { NodeProgram } from "../../../robots/node/node.ts";
 
-/** What differs from a short strict test of three nodes. */
+/** Overrides for the default plan, a short three-node test in strict mode. */
 export type Plan = Partial<TestPlan> & Pick<TestPlan, "workload">;
 
-/** Names of that many nodes, as `--node-count` gives them. */
+/** Returns node names as `--node-count` generates them. */
 export function nodes(count: number): string[] {
   return Array.from({ length: count }, (_, n) => `n${n}`);
 }
 
-/** All of them partitioned from each other again and again. */
+/** Frequent network partitions. */
 export const PARTITIONS: Partial<TestPlan> = {
   nemesis: { faults: ["partition"], intervalMs: 500 },
 };
 
-/** Links between nodes that lose, repeat and reorder. */
+/** Links that drop, duplicate and reorder messages. */
 export const BAD_LINKS: Partial<TestPlan> = {
   faults: badLinks(0.1, 0.1),
   latency: { meanMs: 10, distribution: "exponential" },
 };
 
 /**
- * Nodes that lose their memory, and nodes that stand still. Whoever talks to one waits five seconds, so
- * there are more clients, and more time.
+ * Frequent kills and pauses. Affected clients block for up to five seconds, so the plan has more
+ * clients and a longer time limit.
  */
-export const DEATHS: Partial<TestPlan> = {
+export const KILLS_AND_PAUSES: Partial<TestPlan> = {
   nemesis: { faults: ["kill", "pause"], intervalMs: 500 },
   concurrency: 18,
   timeLimitMs: 10_000,
   rate: 40,
 };
 
-/** Tests the node of a file in this folder, such as `right/echo`. */
-export async function trial(file: string, plan: Plan): Promise<Tested> {
+/** Tests a fixture node, such as `correct/echo`. */
+export async function trial(file: string, plan: Plan): Promise<TestResult> {
   const path = join(import.meta.dirname, "..", `${file}.ts`);
   const { default: program } = (await import(path)) as { default: NodeProgram };
   return testInVirtualTime({

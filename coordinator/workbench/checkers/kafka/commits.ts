@@ -1,7 +1,7 @@
 /**
- * Committed offsets, which Jepsen does not look at. A history has them when commits and listings are
- * operations of their own: `commit_offsets` with `{key: offset}`, `list_committed_offsets` with keys,
- * answered by `{key: offset}`.
+ * Checks committed offsets, which Jepsen ignores. Needs two extra operations in the history:
+ * `commit_offsets`, which takes `{key: offset}`, and `list_committed_offsets`, which takes keys and
+ * returns `{key: offset}`.
  *
  * @module
  */
@@ -13,34 +13,39 @@ import type { LogOperation } from "./operations.ts";
 interface Commit {
   readonly offset: JsonNumber;
   readonly invokedAt: number;
-  /** Infinity unless it was acknowledged: it may still come. */
+  /**
+   * Completion index, or Infinity for an indeterminate commit, which may take effect at any later
+   * time.
+   */
   readonly doneAt: number;
   readonly at: number;
 }
 
 /**
- * - `committed-backwards`: a listing shows less than what was acknowledged before it began, and no
- *   commit of exactly that offset explains it. A server may keep the greatest offset, or the latest
- *   one.
- * - `committed-unsent`: a listing shows more than any requested commit and any offset that a client
- *   has seen. It is not judged if an unanswered poll may have read the result of an unanswered
- *   send.
+ * Reports these anomalies:
+ * - `committed-backwards`: a listed offset is below one acknowledged before the listing was
+ *   invoked, and no commit of that exact offset explains it. A server may keep either the highest
+ *   or the latest offset.
+ * - `committed-unsent`: a listed offset exceeds every attempted commit and every observed offset.
+ *   Skipped if an indeterminate poll may have read an indeterminate send.
  */
 export function checkCommits(operations: readonly LogOperation[], findings: LogFindings): void {
   const listings = operations.filter(({ listed }) => listed !== undefined);
   if (listings.length === 0) return;
   const commits = commitsOf(operations);
-  const { told, uncertain } = greatestTold(operations);
+  const { observed, uncertain } = highestObservedOffsets(operations);
   for (const { listed, listedKeys, invokedAt, completedAt, at } of listings)
     for (const key of new Set([...listedKeys, ...listed!.keys()])) {
       const offset = listed!.get(key) ?? NOTHING_COMMITTED;
-      const of = commits.get(key);
-      const before = of?.before(invokedAt);
+      const keyCommits = commits.get(key);
+      const before = keyCommits?.before(invokedAt);
       if (before !== undefined && offset < before.greatest.offset) {
-        // A commit is overwritten when another began after it and had ended before the listing.
-        const explained = of!
+        // A commit is superseded if another was invoked after it and completed before the listing.
+        const explained = keyCommits!
           .of(offset)
-          .some((one) => one.invokedAt < completedAt && one.doneAt >= before.newestBegunAt);
+          .some(
+            (commit) => commit.invokedAt < completedAt && commit.doneAt >= before.lastInvokedAt,
+          );
         if (!explained)
           findings.add("committed-backwards", () => ({
             key,
@@ -48,7 +53,7 @@ export function checkCommits(operations: readonly LogOperation[], findings: LogF
             offsets: [before.greatest.offset, offset],
           }));
       }
-      const known = greater(of?.greatestAsked ?? 0, told.get(key) ?? 0);
+      const known = greater(keyCommits?.highestAttempted ?? 0, observed.get(key) ?? 0);
       if (offset > known && !uncertain.has(key))
         findings.add("committed-unsent", () => ({
           key,
@@ -63,21 +68,21 @@ const NOTHING_COMMITTED = -1;
 class Commits {
   readonly #done: Commit[] = [];
   readonly #byOffset = new Map<JsonNumber, Commit[]>();
-  /** For each of those done: what is so of it and all that were done before. */
-  readonly #sofar: { greatest: Commit; newestBegunAt: number }[] = [];
-  greatestAsked: JsonNumber = 0;
+  /** Running maxima over `#done`: the highest offset and the latest invocation. */
+  readonly #runningMax: { greatest: Commit; lastInvokedAt: number }[] = [];
+  highestAttempted: JsonNumber = 0;
 
-  /** In the order in which they end. */
+  /** Adds a commit. Must be called in completion order. */
   add(commit: Commit): void {
     const { offset, invokedAt, doneAt } = commit;
-    this.greatestAsked = greater(this.greatestAsked, offset);
+    this.highestAttempted = greater(this.highestAttempted, offset);
     this.#byOffset.set(offset, [...(this.#byOffset.get(offset) ?? []), commit]);
     if (doneAt === Infinity) return;
-    const { greatest = commit, newestBegunAt = invokedAt } = this.#sofar.at(-1) ?? {};
+    const { greatest = commit, lastInvokedAt = invokedAt } = this.#runningMax.at(-1) ?? {};
     this.#done.push(commit);
-    this.#sofar.push({
+    this.#runningMax.push({
       greatest: greatest.offset >= offset ? greatest : commit,
-      newestBegunAt: Math.max(newestBegunAt, invokedAt),
+      lastInvokedAt: Math.max(lastInvokedAt, invokedAt),
     });
   }
 
@@ -85,15 +90,17 @@ class Commits {
     return this.#byOffset.get(offset) ?? [];
   }
 
-  /** The greatest offset that was acknowledged by then, and when the newest such commit began. */
-  before(at: number): { greatest: Commit; newestBegunAt: number } | undefined {
+  /**
+   * Returns the highest commit and the latest invocation among commits acknowledged before `at`.
+   */
+  before(at: number): { greatest: Commit; lastInvokedAt: number } | undefined {
     let [low, high] = [0, this.#done.length];
     while (low < high) {
       const middle = (low + high) >>> 1;
       if (this.#done[middle]!.doneAt < at) low = middle + 1;
       else high = middle;
     }
-    return this.#sofar[low - 1];
+    return this.#runningMax[low - 1];
   }
 }
 
@@ -102,29 +109,33 @@ function commitsOf(operations: readonly LogOperation[]): Map<string, Commits> {
   for (const { committed, type, invokedAt, completedAt, at } of operations) {
     if (type === "fail") continue;
     for (const [key, offset] of committed ?? []) {
-      const of = commits.get(key) ?? new Commits();
-      of.add({ offset, invokedAt, doneAt: type === "ok" ? completedAt : Infinity, at });
-      commits.set(key, of);
+      const keyCommits = commits.get(key) ?? new Commits();
+      keyCommits.add({ offset, invokedAt, doneAt: type === "ok" ? completedAt : Infinity, at });
+      commits.set(key, keyCommits);
     }
   }
   return commits;
 }
 
-/** The greatest offset that any client saw, and the keys where there may be greater ones. */
-function greatestTold(operations: readonly LogOperation[]): {
-  told: ReadonlyMap<string, JsonNumber>;
+/**
+ * Returns the highest observed offset per key, and the keys that may have higher, unobserved
+ * offsets.
+ */
+function highestObservedOffsets(operations: readonly LogOperation[]): {
+  observed: ReadonlyMap<string, JsonNumber>;
   uncertain: ReadonlySet<string>;
 } {
-  const told = new Map<string, JsonNumber>();
-  const sentBlindly = new Set<string>();
-  let polledBlindly = false;
+  const observed = new Map<string, JsonNumber>();
+  const indeterminateKeys = new Set<string>();
+  let hasIndeterminatePoll = false;
   for (const operation of operations) {
     const { type, sent, polled } = operation;
     for (const [key, messages] of [...sent, ...polled])
-      for (const { offset = 0 } of messages) told.set(key, greater(told.get(key) ?? 0, offset));
+      for (const { offset = 0 } of messages)
+        observed.set(key, greater(observed.get(key) ?? 0, offset));
     if (type !== "info") continue;
-    for (const key of sent.keys()) sentBlindly.add(key);
-    polledBlindly ||= isTransaction(operation) && sent.size === 0;
+    for (const key of sent.keys()) indeterminateKeys.add(key);
+    hasIndeterminatePoll ||= isTransaction(operation) && sent.size === 0;
   }
-  return { told, uncertain: polledBlindly ? sentBlindly : new Set() };
+  return { observed, uncertain: hasIndeterminatePoll ? indeterminateKeys : new Set() };
 }

@@ -1,22 +1,20 @@
 /**
- * Information that flows in a circle: an operation that polls a message comes after the one that sent
- * it. `G1c` is a circle of nothing but such steps; `G1c-realtime` also uses that what ended came before
- * what began later.
+ * Detects cyclic information flow. A poll depends on the send of each message it reads. `G1c` is a
+ * cycle of these write-read edges; `G1c-realtime` also includes real-time edges.
  *
  * @module
  */
 import type { LogFindings } from "./findings.ts";
-import type { Writers } from "./fates.ts";
+import type { Writers } from "./delivery.ts";
 import { isTransaction } from "./operations.ts";
 import type { LogOperation } from "./operations.ts";
 
 /**
- * Both circles, also under the names that Elle gives to the levels that they rule out. With real time
- * one step is enough to look at: in any circle some operation polls a message and has ended before the
- * sending began, as otherwise each would begin before the end of the one before it, all the way round.
+ * Reports both kinds of cycle, along with Elle's names for the isolation levels they violate.
  *
- * A history in which no operation comes after another proves nothing: `empty-transaction-graph`, which
- * is a failure to the original.
+ * Checking single edges is enough for real time: every such cycle contains a poll that completed
+ * before the corresponding send was invoked. A history without any dependency is reported as
+ * `empty-transaction-graph`, which Jepsen treats as a failure.
  */
 export function checkCycles(
   operations: readonly LogOperation[],
@@ -24,15 +22,15 @@ export function checkCycles(
   findings: LogFindings,
 ): void {
   const transactions = operations.filter(isTransaction);
-  /** Operations that both poll and send -> those of them that read from it. */
+  /** Write-read edges, from writer to readers, among operations that both send and poll. */
   const readers = new Map<LogOperation, LogOperation[]>();
-  let related = hasSequence(transactions);
+  let hasDependency = hasRealtimeEdge(transactions);
   for (const reader of transactions)
     for (const [key, messages] of reader.polled)
       for (const { identity, value } of messages) {
         const writer = writers.get(key)?.get(identity);
         if (writer === undefined || writer === reader) continue;
-        related = true;
+        hasDependency = true;
         if (reader.type === "ok" && reader.completedAt < writer.invokedAt)
           for (const name of ["G1c-realtime", "strong-PL-2-cycle-exists"])
             findings.add(name, () => ({
@@ -43,11 +41,11 @@ export function checkCycles(
         if (isMixed(reader) && isMixed(writer))
           readers.set(writer, [...(readers.get(writer) ?? []), reader]);
       }
-  const circle = circleIn(readers);
-  if (circle !== undefined)
+  const cycle = findCycle(readers);
+  if (cycle !== undefined)
     for (const name of ["G1c", "PL-2-cycle-exists"])
-      findings.add(name, () => ({ operations: circle.map(({ at }) => at) }));
-  if (!related && operations.length > 0)
+      findings.add(name, () => ({ operations: cycle.map(({ at }) => at) }));
+  if (!hasDependency && operations.length > 0)
     findings.add("empty-transaction-graph", () => ({ operations: [] }));
 }
 
@@ -55,8 +53,8 @@ function isMixed({ sent, polled }: LogOperation): boolean {
   return sent.size > 0 && polled.size > 0;
 }
 
-/** Whether any operation began after a successful one had ended, and came to an end, too. */
-function hasSequence(transactions: readonly LogOperation[]): boolean {
+/** Returns whether any completed operation was invoked after an ok operation completed. */
+function hasRealtimeEdge(transactions: readonly LogOperation[]): boolean {
   const first = transactions.find(({ type }) => type === "ok");
   if (first === undefined) return false;
   return transactions.some(
@@ -64,25 +62,25 @@ function hasSequence(transactions: readonly LogOperation[]): boolean {
   );
 }
 
-/** Any circle: a walk that leaves an operation only when all beyond it is known to end. */
-function circleIn(
+/** Finds a cycle by iterative depth-first search. */
+function findCycle(
   readers: ReadonlyMap<LogOperation, readonly LogOperation[]>,
 ): LogOperation[] | undefined {
-  const ends = new Set<LogOperation>();
+  const finished = new Set<LogOperation>();
   for (const start of readers.keys()) {
-    const path = ends.has(start) ? [] : [{ operation: start, tried: 0 }];
+    const path = finished.has(start) ? [] : [{ operation: start, tried: 0 }];
     const onPath = new Set(path.map(({ operation }) => operation));
     while (path.length > 0) {
-      const here = path.at(-1)!;
-      const next = readers.get(here.operation)?.[here.tried++];
+      const frame = path.at(-1)!;
+      const next = readers.get(frame.operation)?.[frame.tried++];
       if (next === undefined) {
-        ends.add(here.operation);
-        onPath.delete(here.operation);
+        finished.add(frame.operation);
+        onPath.delete(frame.operation);
         path.pop();
       } else if (onPath.has(next)) {
         const all = path.map(({ operation }) => operation);
         return all.slice(all.indexOf(next));
-      } else if (!ends.has(next)) {
+      } else if (!finished.has(next)) {
         onPath.add(next);
         path.push({ operation: next, tried: 0 });
       }

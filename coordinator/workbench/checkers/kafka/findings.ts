@@ -1,23 +1,26 @@
 /**
- * What the checkers of a log find: by name, all counted, some shown.
+ * Collects Kafka anomalies by name, with a total count and a limited number of examples.
  *
  * @module
  */
 import type { JsonNumber } from "../../../../robots/engine/json.ts";
 import type { Json } from "../history.ts";
 
-/** Findings shown of each name, and values in each of them. A bad log repeats its fault for each poll. */
+/**
+ * Maximum examples per anomaly and values per example. A broken log repeats its error on every
+ * poll.
+ */
 export const LOG_FINDINGS_SHOWN_MAX = 32;
 
 export interface LogFinding {
   readonly key?: string;
-  /** Positions of the completions in the history, in the order in which to read them. */
+  /** History indexes of the relevant completions, in display order. */
   readonly operations: readonly number[];
-  /** The messages that show it: before and after, or all that collide. */
+  /** The messages involved: a consecutive pair, or all conflicting messages. */
   readonly values?: readonly Json[];
-  /** Places in the log, in the order of `values` where there are as many. */
+  /** Log offsets, parallel to `values` if both have the same length. */
   readonly offsets?: readonly JsonNumber[];
-  /** Messages in between, for a skip. */
+  /** For a skip anomaly, the messages that were skipped. */
   readonly skipped?: readonly Json[];
 }
 
@@ -29,7 +32,7 @@ export interface LogAnomaly {
 export class LogFindings {
   readonly #all = new Map<string, { count: number; shown: LogFinding[] }>();
 
-  /** Whatever is long is made here, and only when it is shown. */
+  /** Counts an anomaly. `finding` may be expensive, so it is called only if the example is kept. */
   add(name: string, finding: () => LogFinding): void {
     const anomaly = this.#all.get(name) ?? { count: 0, shown: [] };
     anomaly.count++;
@@ -37,7 +40,7 @@ export class LogFindings {
     this.#all.set(name, anomaly);
   }
 
-  /** Sorted by name. */
+  /** All anomalies, sorted by name. */
   get all(): Record<string, LogAnomaly> {
     return Object.fromEntries([...this.#all].toSorted(([a], [b]) => (a < b ? -1 : 1)));
   }

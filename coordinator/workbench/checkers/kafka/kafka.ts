@@ -1,14 +1,14 @@
 /**
- * Logs like Kafka's, after Jepsen's checker: reconstructs the logs from the offsets and messages
- * that clients have seen, and then finds the anomalies.
+ * Checker for Kafka-style logs, modeled on Jepsen's. Reconstructs each log from the offsets and
+ * messages that clients observed, then looks for anomalies.
  *
  * @module
  */
 import { stringifyJson } from "../../../../robots/engine/json.ts";
-import type { HistoryEvent, Judgement, Verdict } from "../history.ts";
+import type { HistoryEvent, CheckMode, Verdict } from "../history.ts";
 import { checkCommits } from "./commits.ts";
 import { checkCycles } from "./cycles.ts";
-import { checkFates, writersOf } from "./fates.ts";
+import { checkDelivery, writersOf } from "./delivery.ts";
 import { LogFindings } from "./findings.ts";
 import type { LogAnomaly } from "./findings.ts";
 import { checkLogs, logsOf, readByOk } from "./log.ts";
@@ -18,24 +18,27 @@ import { checkOrder } from "./order.ts";
 
 export interface KafkaResult {
   readonly valid: Verdict;
-  /** Names of all anomalies, and of those that make the history invalid, in alphabetical order. */
+  /**
+   * Sorted names of all anomalies found. `badErrorTypes` is the subset that invalidates the
+   * history.
+   */
   readonly errorTypes: readonly string[];
   readonly badErrorTypes: readonly string[];
   readonly anomalies: Readonly<Record<string, LogAnomaly>>;
-  /** Why the verdict is none of the original's, or not certain. */
+  /** Notes on why the verdict differs from Jepsen's or is unknown. */
   readonly remarks: readonly string[];
 }
 
-/** Sends of others may fall between those of one operation. */
+/** Allowed anomalies: other clients' sends may interleave with the sends of one operation. */
 const ALLOWED: ReadonlySet<string> = new Set(["int-send-skip"]);
 
 /**
- * Judges a history of `assign`, `send`, `poll`, and in strict mode of `commit_offsets` and
- * `list_committed_offsets`. @see logOperationsOf for their form.
+ * Checks a history of `assign`, `send` and `poll` operations and, in strict mode, `commit_offsets`
+ * and `list_committed_offsets`. See {@linkcode logOperationsOf} for their format.
  *
- * Where the original throws, the other checks still say what they find, and a remark tells why it threw.
+ * On histories that make Jepsen's checker throw, this still runs all checks and adds a remark.
  *
- * @throws RangeError when a value has another form, or invocations and completions do not pair up.
+ * @throws RangeError if the history is malformed.
  *
  * @example
  * ```ts
@@ -54,15 +57,15 @@ const ALLOWED: ReadonlySet<string> = new Set(["int-send-skip"]);
  * console.log(valid, anomalies["lost-write"]?.shown[0]?.values); // false [ 'a' ]
  * ```
  */
-export function kafka(history: readonly HistoryEvent[], judgement: Judgement): KafkaResult {
-  const strict = judgement === "strict";
+export function kafka(history: readonly HistoryEvent[], mode: CheckMode): KafkaResult {
+  const strict = mode === "strict";
   const operations = logOperationsOf(history);
   const read = readByOk(operations);
   const logs = logsOf(operations, read);
   const findings = new LogFindings();
   checkLogs(logs, operations, findings);
-  checkOrder(logs, operations, judgement, findings);
-  checkFates(logs, operations, read, findings);
+  checkOrder(logs, operations, mode, findings);
+  checkDelivery(logs, operations, read, findings);
   checkCycles(operations, writersOf(operations), findings);
   if (strict) checkCommits(operations, findings);
   const anomalies = findings.all;
@@ -72,7 +75,7 @@ export function kafka(history: readonly HistoryEvent[], judgement: Judgement): K
   const badErrorTypes = errorTypes.filter((name) => !ALLOWED.has(name));
   const remarks = remarksOn(logs, read, anomalies);
   const idle = strict && ![...read.values()].some(({ size }) => size > 0);
-  if (idle) remarks.push("no poll has read anything");
+  if (idle) remarks.push("no poll returned any messages");
   return {
     valid: badErrorTypes.length > 0 ? false : idle ? "unknown" : true,
     errorTypes,
@@ -94,12 +97,12 @@ function remarksOn(
   if (empty.length > 0) {
     const keys = empty.map(([key]) => stringifyJson(key)).join(", ");
     remarks.push(
-      `the original throws, as polls have answered for ${keys} and never with a message: that is no fault`,
+      `Jepsen's checker would throw because all polls of ${keys} were empty; this is not an anomaly`,
     );
   }
   if (phantom !== undefined)
     remarks.push(
-      "the original throws because a poll has read a message that nobody sent: that is a fault",
+      "Jepsen's checker would throw because a poll returned a message that was never sent; this is an anomaly",
     );
   return remarks;
 }

@@ -1,6 +1,6 @@
 /**
- * Reconstructs the log of each key from every poll and every send whose effect is certain. Gaps
- * between offsets are allowed; two messages at one offset, or one message at two, are errors.
+ * Reconstructs each key's log from all polls and all committed sends. Offset gaps are allowed. Two
+ * messages at one offset, or one message at two offsets, is an anomaly.
  *
  * @module
  */
@@ -12,26 +12,31 @@ import type { LogOperation, KafkaRecord } from "./operations.ts";
 
 type Identity = number | string;
 
-/** What stands at an offset. More than one message is an error, and then the order is not certain. */
-export interface OffsetPlace {
+/**
+ * The messages observed at one offset. More than one is an anomaly and makes the order ambiguous.
+ */
+export interface LogEntry {
   readonly offset: JsonNumber;
   readonly values: readonly { readonly identity: Identity; readonly value: Json }[];
 }
 
-/** The log of a key. Indexes count the places from 0 and leave gaps out. */
+/** The log of one key. Indexes start at 0 and, unlike offsets, have no gaps. */
 export interface Log {
-  readonly places: readonly OffsetPlace[];
-  /** The index of a message in the order of the log; `undefined` when that is not known. */
+  readonly entries: readonly LogEntry[];
+  /** Returns a message's index in the log, or `undefined` if it is unknown. */
   indexOf(identity: Identity): number | undefined;
-  /** First and last offset of each message. */
+  /** The first and last index at which each message appears. */
   readonly first: ReadonlyMap<Identity, number>;
   readonly last: ReadonlyMap<Identity, number>;
 }
 
-/** Key -> identities of messages. */
+/** Message identities by key. */
 export type MessageSets = ReadonlyMap<string, ReadonlySet<Identity>>;
 
-/** What successful polls have read; a key that was polled and gave nothing has an empty set. */
+/**
+ * Collects the messages returned by ok polls. A key whose polls were all empty maps to an empty
+ * set.
+ */
 export function readByOk(operations: readonly LogOperation[]): MessageSets {
   const read = new Map<string, Set<Identity>>();
   for (const { type, polled } of operations) {
@@ -45,8 +50,11 @@ export function readByOk(operations: readonly LogOperation[]): MessageSets {
   return read;
 }
 
-/** Whether what it sent is certainly in the logs: it was acknowledged, or some of it was read. */
-export function hasHappened({ type, sent }: LogOperation, read: MessageSets): boolean {
+/**
+ * Returns whether an operation's sends definitely took effect: it was ok, or indeterminate and
+ * later polled.
+ */
+export function mustHaveCommitted({ type, sent }: LogOperation, read: MessageSets): boolean {
   if (type !== "info") return type === "ok";
   for (const [key, messages] of sent)
     if (messages.some(({ identity }) => read.get(key)?.has(identity))) return true;
@@ -54,26 +62,26 @@ export function hasHappened({ type, sent }: LogOperation, read: MessageSets): bo
 }
 
 export function logsOf(operations: readonly LogOperation[], read: MessageSets): Map<string, Log> {
-  const told = new Map<string, Map<JsonNumber, Map<Identity, Json>>>();
-  const note = (key: string, { offset, identity, value }: KafkaRecord) => {
-    // There is nothing before the first place, and the original overlooks such offsets, too.
+  const observed = new Map<string, Map<JsonNumber, Map<Identity, Json>>>();
+  const record = (key: string, { offset, identity, value }: KafkaRecord) => {
+    // Ignore negative offsets, as Jepsen does.
     if (offset === undefined || offset < 0) return;
-    const offsets = told.get(key) ?? new Map<JsonNumber, Map<Identity, Json>>();
+    const offsets = observed.get(key) ?? new Map<JsonNumber, Map<Identity, Json>>();
     const values = offsets.get(offset) ?? new Map<Identity, Json>();
-    told.set(key, offsets.set(offset, values.set(identity, value)));
+    observed.set(key, offsets.set(offset, values.set(identity, value)));
   };
   for (const operation of operations) {
-    if (hasHappened(operation, read))
+    if (mustHaveCommitted(operation, read))
       for (const [key, messages] of operation.sent)
-        for (const message of messages) note(key, message);
+        for (const message of messages) record(key, message);
     for (const [key, messages] of operation.polled)
-      for (const message of messages) note(key, message);
+      for (const message of messages) record(key, message);
   }
-  return new Map([...told].map(([key, offsets]) => [key, logOf(offsets)]));
+  return new Map([...observed].map(([key, offsets]) => [key, logOf(offsets)]));
 }
 
-function logOf(told: ReadonlyMap<JsonNumber, ReadonlyMap<Identity, Json>>): Log {
-  const places = [...told]
+function logOf(observed: ReadonlyMap<JsonNumber, ReadonlyMap<Identity, Json>>): Log {
+  const entries = [...observed]
     .toSorted(([a], [b]) => (a < b ? -1 : 1))
     .map(([offset, values]) => ({
       offset,
@@ -84,24 +92,24 @@ function logOf(told: ReadonlyMap<JsonNumber, ReadonlyMap<Identity, Json>>): Log 
   const indexes = new Map<Identity, number>();
   const first = new Map<Identity, number>();
   const last = new Map<Identity, number>();
-  for (const [index, { values }] of places.entries()) {
+  for (const [index, { values }] of entries.entries()) {
     indexes.set(values[0]!.identity, index);
     for (const { identity } of values) {
       if (!first.has(identity)) first.set(identity, index);
       last.set(identity, index);
     }
   }
-  return { places, first, last, indexOf: (identity) => indexes.get(identity) };
+  return { entries, first, last, indexOf: (identity) => indexes.get(identity) };
 }
 
-/** `inconsistent-offsets`, one for each place, and `duplicate`, one for each message. */
+/** Reports `inconsistent-offsets` once per offset and `duplicate` once per message. */
 export function checkLogs(
   logs: ReadonlyMap<string, Log>,
   operations: readonly LogOperation[],
   findings: LogFindings,
 ): void {
-  for (const [key, { places, first, last }] of logs) {
-    for (const { offset, values } of places) {
+  for (const [key, { entries, first, last }] of logs) {
+    for (const { offset, values } of entries) {
       if (values.length < 2) continue;
       findings.add("inconsistent-offsets", () => ({
         key,
@@ -112,14 +120,15 @@ export function checkLogs(
     }
     for (const [identity, index] of first) {
       if (last.get(identity) === index) continue;
-      const holds = ({ values }: OffsetPlace) => values.some((one) => one.identity === identity);
+      const containsMessage = ({ values }: LogEntry) =>
+        values.some((message) => message.identity === identity);
       findings.add("duplicate", () => ({
         key,
-        values: places[index]!.values.filter((one) => one.identity === identity).map(
-          (one) => one.value,
+        values: entries[index]!.values.filter((message) => message.identity === identity).map(
+          (message) => message.value,
         ),
-        offsets: places
-          .filter(holds)
+        offsets: entries
+          .filter(containsMessage)
           .slice(0, LOG_FINDINGS_SHOWN_MAX)
           .map(({ offset }) => offset),
         operations: witnesses(operations, key, (message) => message.identity === identity),
@@ -128,32 +137,35 @@ export function checkLogs(
   }
 }
 
-/** Operations that contain a message, at most as many as are shown. */
+/**
+ * Returns the indexes of operations that sent or polled a matching message, up to the example
+ * limit.
+ */
 function witnesses(
   operations: readonly LogOperation[],
   key: string,
-  concerns: (message: KafkaRecord) => boolean,
+  matches: (message: KafkaRecord) => boolean,
 ): number[] {
   const found: number[] = [];
   for (const { sent, polled, at } of operations) {
     if (found.length === LOG_FINDINGS_SHOWN_MAX) break;
-    if (sent.get(key)?.some(concerns) || polled.get(key)?.some(concerns)) found.push(at);
+    if (sent.get(key)?.some(matches) || polled.get(key)?.some(matches)) found.push(at);
   }
   return found;
 }
 
 /**
- * Which of two messages at one offset counts affects other findings. The choice is arbitrary, so it
- * is that of the original: the first in a Clojure hash set, which is ordered by Murmur3 of the
- * number as 64 bits, five bits at a time, low ones first. Other values come last, in the order in
- * which they appeared.
+ * Sort key for conflicting messages at one offset. The choice is arbitrary but affects other
+ * anomalies, so it matches Jepsen's: Clojure hash set order, which compares the Murmur3 hash of the
+ * 64-bit integer five bits at a time, low bits first. Non-integers sort last, in order of
+ * appearance.
  */
 function hashOrder(value: Json): number {
   if (typeof value !== "number" || !Number.isSafeInteger(value)) return LAST;
   const low = value | 0;
   const high = Math.floor(value / 2 ** 32) | 0;
   if (value === 0) return 0;
-  let hash = mixed(mixed(0, low), high) ^ BYTES_OF_LONG;
+  let hash = mix(mix(0, low), high) ^ BYTES_OF_LONG;
   hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b);
   hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35);
   hash = (hash ^ (hash >>> 16)) >>> 0;
@@ -162,10 +174,10 @@ function hashOrder(value: Json): number {
   return order;
 }
 
-function mixed(hash: number, word: number): number {
+function mix(hash: number, word: number): number {
   const scrambled = Math.imul(word, 0xcc9e2d51);
-  const turned = Math.imul((scrambled << 15) | (scrambled >>> 17), 0x1b873593);
-  const next = hash ^ turned;
+  const rotated = Math.imul((scrambled << 15) | (scrambled >>> 17), 0x1b873593);
+  const next = hash ^ rotated;
   return (Math.imul((next << 13) | (next >>> 19), 5) + 0xe6546b64) | 0;
 }
 

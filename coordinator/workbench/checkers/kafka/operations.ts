@@ -9,78 +9,78 @@ import type { Completion, HistoryEvent, Json } from "../history.ts";
 import { identityOf, isList, isRecord } from "../json_values.ts";
 
 export interface KafkaRecord {
-  /** Its place in the log of its key; `undefined` if unknown. */
+  /** The offset in the key's log, or `undefined` if unknown. */
   readonly offset: JsonNumber | undefined;
   readonly value: Json;
-  /** Equal for equal values. @see identityOf */
+  /** Map key for comparing values. @see identityOf */
   readonly identity: number | string;
 }
 
-/** An operation on logs, as it ended. */
+/** A parsed Kafka operation and its outcome. */
 export interface LogOperation {
   readonly process: number;
   readonly type: Completion;
-  /** Positions in the history; `completedAt` is Infinity when the history ends before. */
+  /** History indexes. `completedAt` is Infinity if the operation never completed. */
   readonly invokedAt: number;
   readonly completedAt: number;
-  /** What identifies it in findings: its completion, or its invocation when it has none. */
+  /** The index used in reports: the completion's, or the invocation's if there is no completion. */
   readonly at: number;
-  /** Key -> messages, in the order of the operation. A polled key may have none. */
+  /** Messages by key, in operation order. A polled key may have an empty list. */
   readonly sent: ReadonlyMap<string, readonly KafkaRecord[]>;
   readonly polled: ReadonlyMap<string, readonly KafkaRecord[]>;
-  /** The keys that it follows from now on, for `assign` and `subscribe`. */
+  /** The client's new set of keys, for `assign` and `subscribe`. */
   readonly assigned: readonly string[] | undefined;
-  /** Offsets that it committed or listed. */
+  /** Committed or listed offsets by key. */
   readonly committed: ReadonlyMap<string, JsonNumber> | undefined;
   readonly listed: ReadonlyMap<string, JsonNumber> | undefined;
   readonly listedKeys: readonly string[];
 }
 
-/** The operations that take part in transactions: all but `assign` and such. */
+/** Returns whether the operation is a `send`, `poll` or `txn`. */
 export function isTransaction({ sent, polled }: LogOperation): boolean {
-  return sent !== NOTHING || polled !== NOTHING;
+  return sent !== NO_MESSAGES || polled !== NO_MESSAGES;
 }
 
 /**
- * The operations in the order of their ends; those without an end come last.
+ * Parses a history into operations in completion order, with incomplete operations last.
  *
- * @throws RangeError when invocations and completions do not pair up, or a value has another form than
- *   Maelstrom's: `[["send", key, [offset, message]]]`, `[["poll", {key: [[offset, message]]}]]`,
- *   `[key]` for assign and subscribe, `{key: offset}` for commit_offsets and list_committed_offsets.
+ * @throws RangeError if the history is malformed or a value is not in Maelstrom's format:
+ *   `[["send", key, [offset, message]]]`, `[["poll", {key: [[offset, message]]}]]`, `[key]` for
+ *   assign and subscribe, `{key: offset}` for commit_offsets and list_committed_offsets.
  */
 export function logOperationsOf(history: readonly HistoryEvent[]): LogOperation[] {
   return operationsOf(history)
     .toSorted((a, b) => (a.completedAt === b.completedAt ? 0 : a.completedAt - b.completedAt))
     .map(({ process: client, f, type, invokedAt, completedAt, argument, value }) => {
       const at = completedAt === Infinity ? invokedAt : completedAt;
-      const plain = { process: client, type, invokedAt, completedAt, at, ...NOTHING_DONE };
+      const base = { process: client, type, invokedAt, completedAt, at, ...DEFAULTS };
       switch (f) {
         case "send":
         case "poll":
         case "txn":
-          return { ...plain, ...partsOf(f, value, at) };
+          return { ...base, ...parseMicroOps(f, value, at) };
         case "assign":
         case "subscribe":
-          return { ...plain, assigned: keysOf(value, at) };
+          return { ...base, assigned: parseKeys(value, at) };
         case "commit_offsets":
-          return { ...plain, committed: offsetsOf(argument, at) };
+          return { ...base, committed: parseOffsets(argument, at) };
         case "list_committed_offsets":
           return {
-            ...plain,
-            listedKeys: keysOf(argument, at),
-            listed: type === "ok" ? offsetsOf(value, at) : undefined,
+            ...base,
+            listedKeys: parseKeys(argument, at),
+            listed: type === "ok" ? parseOffsets(value, at) : undefined,
           };
         default:
-          return plain;
+          return base;
       }
     });
 }
 
-const NOTHING: ReadonlyMap<string, readonly KafkaRecord[]> = new Map();
+const NO_MESSAGES: ReadonlyMap<string, readonly KafkaRecord[]> = new Map();
 
-const NOTHING_DONE = {
-  sent: NOTHING,
-  polled: NOTHING,
+const DEFAULTS = {
+  sent: NO_MESSAGES,
+  polled: NO_MESSAGES,
   assigned: undefined,
   committed: undefined,
   listed: undefined,
@@ -89,31 +89,31 @@ const NOTHING_DONE = {
 
 type Parts = Pick<LogOperation, "sent" | "polled">;
 
-function partsOf(f: string, value: Json, at: number): Parts {
-  if (!isList(value)) throw unreadable(at, "a list of steps");
+function parseMicroOps(f: string, value: Json, at: number): Parts {
+  if (!isList(value)) throw invalidHistory(at, "an array of micro-operations");
   const sent = new Map<string, KafkaRecord[]>();
   const polled = new Map<string, KafkaRecord[]>();
   for (const step of value) {
-    if (!isList(step)) throw unreadable(at, "a list for each step");
+    if (!isList(step)) throw invalidHistory(at, "an array for each micro-operation");
     const [kind, subject, message] = step;
     if (kind === "send" && typeof subject === "string" && message !== undefined) {
-      put(sent, subject, [messageOf(message, at)]);
+      put(sent, subject, [parseRecord(message, at)]);
     } else if (kind === "poll") {
       if (subject === undefined || subject === null) continue;
-      if (!isRecord(subject)) throw unreadable(at, "keys and their messages");
+      if (!isRecord(subject)) throw invalidHistory(at, "an object of messages by key");
       for (const [key, messages] of Object.entries(subject)) {
-        if (!isList(messages)) throw unreadable(at, "a list of messages for each key");
-        const told = messages.map((pair) => {
-          if (!isList(pair)) throw unreadable(at, "pairs of offset and message");
-          return messageOf(pair, at);
+        if (!isList(messages)) throw invalidHistory(at, "an array of messages for each key");
+        const records = messages.map((pair) => {
+          if (!isList(pair)) throw invalidHistory(at, "[offset, message] pairs");
+          return parseRecord(pair, at);
         });
-        put(polled, key, told);
+        put(polled, key, records);
       }
     } else {
-      throw unreadable(at, "steps that send or poll");
+      throw invalidHistory(at, "send or poll micro-operations");
     }
   }
-  return { sent: f === "poll" ? NOTHING : sent, polled: f === "send" ? NOTHING : polled };
+  return { sent: f === "poll" ? NO_MESSAGES : sent, polled: f === "send" ? NO_MESSAGES : polled };
 }
 
 function put(
@@ -126,33 +126,33 @@ function put(
   else for (const message of messages) all.push(message);
 }
 
-/** A pair is an offset and a message; anything else is a message without a known offset. */
-function messageOf(said: Json, at: number): KafkaRecord {
-  if (!isList(said)) return { offset: undefined, value: said, identity: identityOf(said) };
-  const [offset, value] = said;
+/** Parses an `[offset, message]` pair, or a bare message whose offset is unknown. */
+function parseRecord(raw: Json, at: number): KafkaRecord {
+  if (!isList(raw)) return { offset: undefined, value: raw, identity: identityOf(raw) };
+  const [offset, value] = raw;
   if (value === undefined || (!isNumber(offset) && offset !== null))
-    throw unreadable(at, "pairs of offset and message");
+    throw invalidHistory(at, "[offset, message] pairs");
   return { offset: offset ?? undefined, value, identity: identityOf(value) };
 }
 
-function keysOf(value: Json, at: number): string[] {
-  if (!isList(value)) throw unreadable(at, "a list of keys");
+function parseKeys(value: Json, at: number): string[] {
+  if (!isList(value)) throw invalidHistory(at, "an array of keys");
   return value.map((key) => {
-    if (typeof key !== "string") throw unreadable(at, "keys that are strings");
+    if (typeof key !== "string") throw invalidHistory(at, "string keys");
     return key;
   });
 }
 
-function offsetsOf(value: Json, at: number): Map<string, JsonNumber> {
-  if (!isRecord(value)) throw unreadable(at, "keys and their offsets");
+function parseOffsets(value: Json, at: number): Map<string, JsonNumber> {
+  if (!isRecord(value)) throw invalidHistory(at, "an object of offsets by key");
   const offsets = new Map<string, JsonNumber>();
   for (const [key, offset] of Object.entries(value)) {
-    if (!isNumber(offset)) throw unreadable(at, "offsets that are numbers");
+    if (!isNumber(offset)) throw invalidHistory(at, "numeric offsets");
     offsets.set(key, offset);
   }
   return offsets;
 }
 
-function unreadable(at: number, rule: string): RangeError {
-  return new RangeError(`cannot read the history because a log needs ${rule}: event ${at}`);
+function invalidHistory(at: number, expected: string): RangeError {
+  return new RangeError(`invalid history at event ${at}: expected ${expected}`);
 }

@@ -1,7 +1,7 @@
 /**
- * Linearizability: every operation took effect at one moment between its invocation and its completion,
- * as if one object had done them one by one. Histories of several keys are judged key by key, which is
- * as good (Herlihy and Wing 1990: linearizability is local).
+ * Linearizability checker: each operation must appear to take effect atomically between its
+ * invocation and its completion. Multi-key histories are partitioned by key, which is sound because
+ * linearizability is a local property (Herlihy and Wing 1990).
  *
  * @module
  */
@@ -10,21 +10,25 @@ import { type HistoryEvent, type Json, operationsOf, type Verdict, worst } from 
 import type { Operation } from "../history.ts";
 import { canonical, isList } from "../json_values.ts";
 import { Machine, type SequentialModel } from "./model.ts";
-import { nameOf, type Nonlinearizable, noteOf, reportOf } from "./report.ts";
+import { formatOperation, type Nonlinearizable, reportOperation, buildReport } from "./report.ts";
 import { type SearchResult, search, type SearchLimits } from "./search.ts";
 
 /**
- * Configurations that a search may keep for one key, at up to 100 bytes each. Sound histories need about
- * one for each operation.
+ * Maximum configurations stored per key, at up to 100 bytes each. A valid history needs about one
+ * per operation.
  */
-export const CONFIGURATIONS_MAX = 2_000_000;
+const CONFIGURATIONS_MAX = 2_000_000;
 
-/** Search steps for one key: some ten seconds. */
-export const STEPS_MAX = 200_000_000;
+/** Maximum search steps per key, about ten seconds of work. */
+const STEPS_MAX = 200_000_000;
 
 export interface LinearizabilityOptions {
   readonly model: SequentialModel;
-  /** Whether every value is `[key, value]`, and each key an object of its own. @default false */
+  /**
+   * Whether values are `[key, value]` pairs, with each key an independent object.
+   *
+   * @default false
+   */
   readonly keyed?: boolean;
   /** @default {@linkcode CONFIGURATIONS_MAX} and {@linkcode STEPS_MAX} */
   readonly limits?: Partial<SearchLimits>;
@@ -35,28 +39,28 @@ export interface KeyResult {
   /** Null when the history has no keys. */
   readonly key: Json;
   readonly valid: Verdict;
-  /** Those that happened or may have: failed ones do not count. */
+  /** Number of ok and indeterminate operations. Failed operations are excluded. */
   readonly operations: number;
   readonly configurations: number;
   readonly steps: number;
   readonly failure?: Nonlinearizable;
-  /** When unknown: what was given up, and how far it came. */
+  /** For an `unknown` verdict, the limit that was reached and the progress made. */
   readonly reason?: string;
 }
 
 export interface LinearizabilityResult {
   readonly valid: Verdict;
   readonly failures: readonly Json[];
-  /** In the order of the keys' first operations. */
+  /** Per-key results, ordered by each key's first operation. */
   readonly results: readonly KeyResult[];
 }
 
 /**
- * Judges a history. Failed operations did not happen; what is `info`, or never completed, may have taken
- * effect at any time after its invocation, or never.
+ * Checks whether a history is linearizable. Failed operations are ignored. An indeterminate
+ * operation (`info` or incomplete) may take effect at any time after its invocation, or never.
  *
- * @throws RangeError when the history or the model does not allow an operation, or, with `keyed`, when a
- * value has no key.
+ * @throws RangeError if the history is malformed, the model does not support an operation, or
+ *   `keyed` is set and a value has no key.
  *
  * @example
  * ```ts
@@ -80,7 +84,9 @@ export function checkLinearizability(
 ): LinearizabilityResult {
   const bounds = { configurationsMax: CONFIGURATIONS_MAX, stepsMax: STEPS_MAX, ...limits };
   const operations = operationsOf(history).filter(({ type }) => type !== "fail");
-  const results = [...objectsOf(operations, keyed)].map((object) => judge(object, model, bounds));
+  const results = [...partitionByKey(operations, keyed)].map((partition) =>
+    checkKey(partition, model, bounds),
+  );
   return {
     valid: worst(results.map(({ valid }) => valid)),
     failures: results.filter(({ valid }) => valid === false).map(({ key }) => key),
@@ -88,15 +94,15 @@ export function checkLinearizability(
   };
 }
 
-/** The operations of one key, without the key. */
-interface Part {
+/** The operations on one key, with the key stripped from their values. */
+interface Partition {
   readonly key: Json;
   readonly operations: Operation[];
 }
 
-function objectsOf(operations: Operation[], keyed: boolean): Iterable<Part> {
+function partitionByKey(operations: Operation[], keyed: boolean): Iterable<Partition> {
   if (!keyed) return [{ key: null, operations }];
-  const parts = new Map<string, Part>();
+  const parts = new Map<string, Partition>();
   for (const operation of operations) {
     const [key, argument] = keyAndValue(operation, operation.argument);
     const [, value] = keyAndValue(operation, operation.value);
@@ -111,13 +117,17 @@ function objectsOf(operations: Operation[], keyed: boolean): Iterable<Part> {
 function keyAndValue({ invokedAt }: Operation, pair: Json): readonly [Json, Json] {
   if (!isList(pair) || pair.length !== 2) {
     throw new RangeError(
-      `cannot split the history because values must be [key, value]: event ${invokedAt} has ${stringifyJson(pair)}`,
+      `invalid history at event ${invokedAt}: values must be [key, value], got ${stringifyJson(pair)}`,
     );
   }
   return [pair[0]!, pair[1]!];
 }
 
-function judge({ key, operations }: Part, model: SequentialModel, limits: SearchLimits): KeyResult {
+function checkKey(
+  { key, operations }: Partition,
+  model: SequentialModel,
+  limits: SearchLimits,
+): KeyResult {
   const machine = new Machine(model);
   const actions = operations.map(({ f, type, argument, value, invokedAt, completedAt }) => {
     const known = type === "ok";
@@ -129,7 +139,12 @@ function judge({ key, operations }: Part, model: SequentialModel, limits: Search
   const counts = { operations: operations.length, configurations, steps };
   if (kind === "linearized") return { key, valid: true, ...counts };
   if (kind === "stuck") {
-    return { key, valid: false, ...counts, failure: reportOf(machine, operations, actions, found) };
+    return {
+      key,
+      valid: false,
+      ...counts,
+      failure: buildReport(machine, operations, actions, found),
+    };
   }
   return { key, valid: "unknown", ...counts, reason: reasonOf(found, operations) };
 }
@@ -140,10 +155,9 @@ function reasonOf(
 ): string {
   let limit = `${configurations} configurations`;
   if (kind === "steps") limit = `${steps} steps`;
-  if (kind === "memory")
-    limit += ", for which there is no room as many operations are open at once";
-  const begun = `gave up after ${limit}: an order is known for ${longest.order.length} of ${operations.length} operations`;
+  if (kind === "memory") limit += " (memory limit: too many concurrent operations)";
+  const progress = `gave up after ${limit}: linearized ${longest.order.length} of ${operations.length} operations`;
   return front === undefined
-    ? begun
-    : `${begun}, before ${nameOf(noteOf(operations[front]!))} completes`;
+    ? progress
+    : `${progress}, before ${formatOperation(reportOperation(operations[front]!))} completes`;
 }

@@ -1,44 +1,54 @@
 /**
- * Models: what an object does when operations happen one after the other. A machine turns a model's
- * states and calls into small integers, so that a search can keep millions of configurations.
+ * Sequential specifications. `Machine` interns a model's states and calls as small integers, so
+ * that a search can store millions of configurations.
  *
  * @module
  */
 import type { Json } from "../history.ts";
 import { canonical } from "../json_values.ts";
 
-/** An operation as a model sees it. Calls that are equal as JSON have the same effect. */
+/** An operation passed to a model. Calls with equal JSON must have the same effect. */
 export interface Call {
   readonly f: string;
-  /** The argument with the result. The argument alone, when `known` is false. */
+  /** The completion's value, or only the argument if `known` is false. */
   readonly value: Json;
   /** Whether the operation completed, so that `value` has the result. */
   readonly known: boolean;
 }
 
-/** What a call does: it fits one state (`needs`) or every state; it leaves one state or changes nothing. */
+/**
+ * A call's required state (`needs`, any if omitted) and resulting state (`leaves`, unchanged if
+ * omitted).
+ */
 export interface Transition {
   readonly needs?: Json;
   readonly leaves?: Json;
 }
 
-/** Whether calls change nothing, fit every state and leave one, or depend on the state. */
+/** Whether a call is read-only, an unconditional write or a conditional update. */
 export type Effect = "none" | "overwrite" | "update";
 
 /** A sequential object whose calls are {@linkcode Transition}s. */
 export interface SequentialModel {
   readonly init: Json;
-  /** @throws RangeError when the model has no such call. */
+  /**
+   * Returns the transition for a call.
+   *
+   * @throws RangeError if the model does not support the call.
+   */
   transition(call: Call): Transition;
 }
 
-/** What `step` of a machine returns for a call that cannot happen in that state. */
+/** Returned by `Machine.step` for an action that is illegal in the given state. */
 export const IMPOSSIBLE = -1;
 
-/** What `needsOf` and `leavesOf` return for a call that fits every state, and that changes nothing. */
-export const ANY = -2;
+/** Marks an action that has no required state or does not change the state. */
+const ANY = -2;
 
-/** One model's states and actions by number. State 0 is the initial one; calls that do the same are one action. */
+/**
+ * A model with numbered states and actions. State 0 is the initial state. Equal calls share an
+ * action.
+ */
 export class Machine {
   readonly #model: SequentialModel;
   readonly #states: Json[] = [];
@@ -61,13 +71,13 @@ export class Machine {
     return this.#needs[action] === ANY ? "overwrite" : "update";
   }
 
-  /** The one state that an action fits, or {@linkcode ANY}. */
-  needsOf(action: number): number {
+  /** Returns the state that an action requires, or {@linkcode ANY}. */
+  requiredState(action: number): number {
     return this.#needs[action]!;
   }
 
-  /** The one state that an action leaves, or {@linkcode ANY}. */
-  leavesOf(action: number): number {
+  /** Returns the state that an action produces, or {@linkcode ANY}. */
+  resultingState(action: number): number {
     return this.#leaves[action]!;
   }
 
@@ -81,7 +91,7 @@ export class Machine {
     return this.#leaves.push(leaves === undefined ? ANY : this.#stateOf(leaves)) - 1;
   }
 
-  /** The state after `action`, or {@linkcode IMPOSSIBLE}. */
+  /** Returns the state after `action`, or {@linkcode IMPOSSIBLE}. */
   step(state: number, action: number): number {
     const needs = this.#needs[action]!;
     if (needs !== ANY && needs !== state) return IMPOSSIBLE;

@@ -1,134 +1,143 @@
 /**
- * Explains why a history has no valid order: which operation did not fit, the possible states at
- * that point, which operations had left them, and which state it needed.
+ * Explains a nonlinearizable history: the operation that could not be linearized, the possible
+ * states at that point and the operations that produced them.
  *
  * @module
  */
 import { stringifyJson } from "../../../../robots/engine/json.ts";
 import type { Json, Operation } from "../history.ts";
-import { leadingTo } from "./fit.ts";
+import { enablingActions } from "./feasibility.ts";
 import { IMPOSSIBLE, type Machine } from "./model.ts";
 import type { SearchResult } from "./search.ts";
 import type { TimedAction } from "./window.ts";
 
-/** An operation of the history; find it by its events, counted from 0. */
-export interface OperationNote {
+/** An operation in a report, located by its zero-based history indexes. */
+export interface ReportedOperation {
   readonly process: number;
   readonly f: string;
-  /** The argument with the result; the argument if the result is unknown. */
+  /** The completion's value, or the argument if the operation is indeterminate. */
   readonly value: Json;
   readonly invokedAt: number;
-  /** Null when it may take effect, or have taken effect, at any later time. */
+  /** Null for an indeterminate operation. */
   readonly completedAt: number | null;
 }
 
 export interface PossibleState {
   readonly state: Json;
-  /** The operation that left it in one such order; null for the initial state. */
-  readonly leftBy: OperationNote | null;
+  /**
+   * The operation that produced this state in one partial linearization; null for the initial
+   * state.
+   */
+  readonly leftBy: ReportedOperation | null;
 }
 
 export interface Nonlinearizable {
-  /** The operation that fits into no order. */
-  readonly operation: OperationNote;
+  /** The operation that cannot be linearized. */
+  readonly operation: ReportedOperation;
   /**
-   * So many events of the history cannot be linearized, and one less can: as far as is known of
-   * operations that are open then, with what came of them later.
+   * Length in events of the shortest nonlinearizable prefix, using the eventual outcomes of
+   * operations still pending at that point.
    */
   readonly prefixEvents: number;
-  /** The states that were possible when it had to take effect; the first 8. */
+  /** Up to 8 states that were possible when the operation had to take effect. */
   readonly states: readonly PossibleState[];
-  /** The last operation invoked before it completed that can leave a state in which it fits. */
-  readonly fitsAfter: OperationNote | null;
-  /** The first one invoked later: then it is a value from the future. */
-  readonly fitsAfterLater: OperationNote | null;
-  /** Other operations that were open and not yet in the longest order. */
-  readonly open: readonly OperationNote[];
-  /** How many operations the longest order has, and its last ones, in order. */
+  /**
+   * The last operation invoked before `operation` completed that could produce the required state.
+   */
+  readonly fitsAfter: ReportedOperation | null;
+  /**
+   * The first such operation invoked after `operation` completed, which suggests a read from the
+   * future.
+   */
+  readonly fitsAfterLater: ReportedOperation | null;
+  /** Concurrent operations that are not in the longest partial linearization. */
+  readonly open: readonly ReportedOperation[];
+  /** Length of the longest partial linearization. `lastPlaced` holds its final operations. */
   readonly placed: number;
-  readonly lastPlaced: readonly OperationNote[];
+  readonly lastPlaced: readonly ReportedOperation[];
   readonly explanation: string;
 }
 
-/** Listed operations of the longest order, and of the open ones. */
-const NOTES_MAX = 16;
+/** Maximum number of linearized or concurrent operations listed. */
+const LISTED_MAX = 16;
 
-/** @param found Where the search ended. */
-export function reportOf(
+/** Builds a failure report from the result of an unsuccessful search. */
+export function buildReport(
   machine: Machine,
   operations: readonly Operation[],
   actions: readonly TimedAction[],
   { front = 0, longest, ends, isExhausted }: SearchResult,
 ): Nonlinearizable {
-  const note = (index: number) => noteOf(operations[index]!);
+  const reportAt = (index: number) => reportOperation(operations[index]!);
   const { completedAt } = actions[front]!;
   const states = ends.map(({ state, order }) => {
-    const left = order.findLast((index) => machine.effectOf(actions[index]!.action) !== "none");
-    return { state: machine.stateAt(state), leftBy: left === undefined ? null : note(left) };
+    const writer = order.findLast((index) => machine.effectOf(actions[index]!.action) !== "none");
+    return {
+      state: machine.stateAt(state),
+      leftBy: writer === undefined ? null : reportAt(writer),
+    };
   });
-  const placed = new Set(longest.order);
+  const linearized = new Set(longest.order);
   const open = [...operations.keys()].filter((index) => {
     const isOpen = actions[index]!.invokedAt < completedAt && index !== front;
-    return isOpen && actions[index]!.completedAt > completedAt && !placed.has(index);
+    return isOpen && actions[index]!.completedAt > completedAt && !linearized.has(index);
   });
-  const leading = leadingTo(
+  const enabling = enablingActions(
     machine,
     actions.filter((_, index) => index !== front).map(({ action }) => action),
     actions[front]!.action,
   );
-  const fitting = [...actions.keys()].filter(
-    (index) => index !== front && leading.has(actions[index]!.action),
+  const enablers = [...actions.keys()].filter(
+    (index) => index !== front && enabling.has(actions[index]!.action),
   );
-  const before = fitting.findLast((index) => actions[index]!.invokedAt < completedAt);
-  const after = fitting.find((index) => actions[index]!.invokedAt > completedAt);
+  const before = enablers.findLast((index) => actions[index]!.invokedAt < completedAt);
+  const after = enablers.find((index) => actions[index]!.invokedAt > completedAt);
   const facts = {
-    operation: note(front),
+    operation: reportAt(front),
     prefixEvents: completedAt + 1,
     states,
-    fitsAfter: before === undefined ? null : note(before),
-    fitsAfterLater: after === undefined ? null : note(after),
-    open: open.slice(-NOTES_MAX).map(note),
+    fitsAfter: before === undefined ? null : reportAt(before),
+    fitsAfterLater: after === undefined ? null : reportAt(after),
+    open: open.slice(-LISTED_MAX).map(reportAt),
     placed: longest.order.length,
-    lastPlaced: longest.order.slice(-NOTES_MAX).map(note),
+    lastPlaced: longest.order.slice(-LISTED_MAX).map(reportAt),
   };
-  const fitsAtFirst = machine.step(0, actions[front]!.action) !== IMPOSSIBLE;
-  return { ...facts, explanation: explain(facts, isExhausted, fitsAtFirst) };
+  const isLegalInitially = machine.step(0, actions[front]!.action) !== IMPOSSIBLE;
+  return { ...facts, explanation: explain(facts, isExhausted, isLegalInitially) };
 }
 
-export function noteOf(operation: Operation): OperationNote {
+export function reportOperation(operation: Operation): ReportedOperation {
   const { f, type, invokedAt } = operation;
-  const begun = { process: operation.process, f, value: operation.argument, invokedAt };
-  if (type !== "ok") return { ...begun, completedAt: null };
-  return { ...begun, value: operation.value, completedAt: operation.completedAt };
+  const invocation = { process: operation.process, f, value: operation.argument, invokedAt };
+  if (type !== "ok") return { ...invocation, completedAt: null };
+  return { ...invocation, value: operation.value, completedAt: operation.completedAt };
 }
 
-/** Such as `process 3's read 5 (events 40 to 42)`. */
-export function nameOf(note: OperationNote): string {
-  const { f, value, invokedAt, completedAt } = note;
+/** Formats an operation, such as `process 3's read 5 (events 40 to 42)`. */
+export function formatOperation(operation: ReportedOperation): string {
+  const { f, value, invokedAt, completedAt } = operation;
   const events =
     completedAt === null
       ? `event ${invokedAt}, outcome unknown`
       : `events ${invokedAt} to ${completedAt}`;
-  return `process ${note.process}'s ${f} ${stringifyJson(value)} (${events})`;
+  return `process ${operation.process}'s ${f} ${stringifyJson(value)} (${events})`;
 }
 
 type Facts = Omit<Nonlinearizable, "explanation">;
 
-function explain(facts: Facts, isExhausted: boolean, fitsAtFirst: boolean): string {
+function explain(facts: Facts, isExhausted: boolean, isLegalInitially: boolean): string {
   const { operation, states, fitsAfter, fitsAfterLater } = facts;
-  const there = states.map(({ state, leftBy }) => {
-    return `${stringifyJson(state)} (${leftBy === null ? "as at first" : `left by ${nameOf(leftBy)}`})`;
+  const possibleStates = states.map(({ state, leftBy }) => {
+    return `${stringifyJson(state)} (${leftBy === null ? "initial state" : `written by ${formatOperation(leftBy)}`})`;
   });
-  const orders = isExhausted
-    ? "every order that fits until then has"
-    : "orders that fit until then have";
-  const what = `${nameOf(operation)} has no place: ${orders} ${there.join(" or ")} there.`;
+  const lead = isExhausted ? "the state must be" : "the state could be";
+  const summary = `${formatOperation(operation)} cannot be linearized: ${lead} ${possibleStates.join(" or ")}.`;
   if (fitsAfter !== null) {
-    return `${what} The last that it could have followed is ${nameOf(fitsAfter)}.`;
+    return `${summary} The last operation that could produce the required state is ${formatOperation(fitsAfter)}.`;
   }
-  if (fitsAtFirst) return `${what} It fits the state at first only.`;
+  if (isLegalInitially) return `${summary} It is legal only in the initial state.`;
   if (fitsAfterLater !== null) {
-    return `${what} Nothing it could have followed had begun: ${nameOf(fitsAfterLater)} came later.`;
+    return `${summary} The required state comes from ${formatOperation(fitsAfterLater)}, which was invoked later.`;
   }
-  return `${what} Nothing in the history leaves what it needs.`;
+  return `${summary} No operation in the history produces the required state.`;
 }

@@ -1,27 +1,27 @@
 /**
- * Rows of integers, each kept once and known by its number: a hash table with open addressing over one
- * typed array. A million rows are a handful of objects.
+ * Interns fixed-width integer rows in an open-addressing hash table backed by typed arrays, so that
+ * millions of rows need only a few heap objects.
  *
  * @module
  */
 
-const ROWS_AT_FIRST = 64;
+const INITIAL_ROWS = 64;
 
-/** Places in the hash table for each row that there is room for, so that probes stay short. */
-const PLACES_PER_ROW = 2;
+/** Hash slots per row. A load factor of at most 0.5 keeps probe sequences short. */
+const SLOTS_PER_ROW = 2;
 
-/** Rows of `width` integers of 32 bits. */
+/** A set of rows of `width` 32-bit integers. */
 export class Rows {
   readonly #width: number;
   #count = 0;
   #words: Int32Array;
-  /** The number of a row + 1; 0 is a free place. */
-  #places: Int32Array;
+  /** Each slot holds a row index plus 1, or 0 if empty. */
+  #slots: Int32Array;
 
   constructor(width: number) {
     this.#width = width;
-    this.#words = new Int32Array(ROWS_AT_FIRST * width);
-    this.#places = new Int32Array(ROWS_AT_FIRST * PLACES_PER_ROW);
+    this.#words = new Int32Array(INITIAL_ROWS * width);
+    this.#slots = new Int32Array(INITIAL_ROWS * SLOTS_PER_ROW);
   }
 
   get count(): number {
@@ -32,28 +32,30 @@ export class Rows {
     return this.#words[row * this.#width + column]!;
   }
 
-  /** The number of the row that begins with the first `width` integers of `values`; a new row gets the next. */
+  /**
+   * Returns the index of the row equal to the first `width` values, appending the row if it is new.
+   */
   indexOf(values: ArrayLike<number>): number {
     const words = this.#words;
     const width = this.#width;
-    const mask = this.#places.length - 1;
-    let place = this.#hash(values, 0) & mask;
+    const mask = this.#slots.length - 1;
+    let slot = this.#hash(values, 0) & mask;
     for (;;) {
-      const row = this.#places[place]! - 1;
+      const row = this.#slots[slot]! - 1;
       if (row < 0) break;
       const from = row * width;
       let i = 0;
       while (i < width && words[from + i] === values[i]) i += 1;
       if (i === width) return row;
-      place = (place + 1) & mask;
+      slot = (slot + 1) & mask;
     }
-    if ((this.#count + 1) * PLACES_PER_ROW > mask) {
+    if ((this.#count + 1) * SLOTS_PER_ROW > mask) {
       this.#grow();
       return this.indexOf(values);
     }
     const from = this.#count * width;
     for (let i = 0; i < width; i++) words[from + i] = values[i]!;
-    this.#places[place] = ++this.#count;
+    this.#slots[slot] = ++this.#count;
     return this.#count - 1;
   }
 
@@ -71,13 +73,13 @@ export class Rows {
     const words = new Int32Array(this.#words.length * 2);
     words.set(this.#words);
     this.#words = words;
-    const places = new Int32Array(this.#places.length * 2);
-    const mask = places.length - 1;
+    const slots = new Int32Array(this.#slots.length * 2);
+    const mask = slots.length - 1;
     for (let row = 0; row < this.#count; row++) {
-      let place = this.#hash(words, row * this.#width) & mask;
-      while (places[place] !== 0) place = (place + 1) & mask;
-      places[place] = row + 1;
+      let slot = this.#hash(words, row * this.#width) & mask;
+      while (slots[slot] !== 0) slot = (slot + 1) & mask;
+      slots[slot] = row + 1;
     }
-    this.#places = places;
+    this.#slots = slots;
   }
 }

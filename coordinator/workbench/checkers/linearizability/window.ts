@@ -1,17 +1,20 @@
 /**
- * Which operations of a history are open at the moment one of them completes. Each that must happen has a
- * slot while it is open, so that a set of them is a few bits however long the history is.
+ * Tracks the operations that are pending at each completion in a history. Each occupies a reusable
+ * slot while pending, so a set of them takes a few bits regardless of the history's length.
  *
  * @module
  */
 
-/** When an operation may take effect. Without a known completion it never has to: Infinity. */
+/**
+ * The interval in which an operation may take effect. `completedAt` is Infinity if it is
+ * indeterminate.
+ */
 export interface OperationSpan {
   readonly invokedAt: number;
   readonly completedAt: number;
 }
 
-/** An operation of a search: when it may take effect, and as what. */
+/** A model action with the interval in which it may take effect. */
 export interface TimedAction extends OperationSpan {
   readonly action: number;
 }
@@ -19,13 +22,13 @@ export interface TimedAction extends OperationSpan {
 export const NO_OPERATION = -1;
 
 /**
- * A window that moves along a history. It stands just before the completion of its `front`, counted among
- * those that complete. These are called by that number: their rank.
+ * A sliding window over a history, positioned just before the completion of its front operation.
+ * Operations are identified by rank, their position in completion order.
  */
 export class OperationWindow {
-  /** The spans that complete, by rank: their indexes in order of completion. */
+  /** Indexes of the completed spans, in completion order. */
   readonly ranks: readonly number[];
-  /** The maximum of concurrently open operations. */
+  /** Peak number of concurrent operations. */
   readonly slots: number;
   /** The rank of the operation in each slot, or {@linkcode NO_OPERATION}. */
   readonly open: Int32Array;

@@ -1,12 +1,11 @@
 /**
- * The anomalies of transactions, and which ones imply others: a write cycle (G0) is also a cycle of
- * information flow (G1c). After Adya (1999) and the table of Elle (Kingsbury and Alvaro 2020); this
- * file does not depend on a history.
+ * Transaction anomalies and the implications between them. For example, a write cycle (G0) is also
+ * cyclic information flow (G1c). Based on Adya (1999) and Elle (Kingsbury and Alvaro 2020).
  *
  * @module
  */
 
-/** The anomalies that each one implies directly. */
+/** Maps each anomaly to the anomalies it directly implies. */
 const IMPLIES: Readonly<Record<string, readonly string[]>> = {
   G0: ["G1c", "G0-process"],
   "G0-process": ["G1c-process", "G0-realtime"],
@@ -51,42 +50,42 @@ const IMPLIES: Readonly<Record<string, readonly string[]>> = {
 };
 
 /**
- * Anomalies of the test and not of the system: no transaction depends on any other, or the same
- * value was written twice, so its writer is unknown.
+ * Problems with the test rather than the system: the history has no dependencies, or a value was
+ * written twice, so its writer is ambiguous.
  */
-export const UNJUDGEABLE: ReadonlySet<string> = new Set([
+export const INCONCLUSIVE: ReadonlySet<string> = new Set([
   "empty-transaction-graph",
   "duplicate-writes",
 ]);
 
-/** `names` and all anomalies that they imply. */
+/** Returns `names` and all anomalies that they imply. */
 export function allImplied(names: Iterable<string>): Set<string> {
   return closure(names, (name) => IMPLIES[name] ?? []);
 }
 
-/** `names` and all anomalies that imply one of them. */
+/** Returns `names` and all anomalies that imply one of them. */
 export function allImplying(names: Iterable<string>): Set<string> {
   return closure(names, (name) => IMPLIED_BY.get(name) ?? []);
 }
 
-const IMPLIED_BY = turned(IMPLIES);
+const IMPLIED_BY = invert(IMPLIES);
 
-/** The inverse relation. */
-export function turned(
-  arrows: Readonly<Record<string, readonly string[]>>,
+/** Reverses the edges of an adjacency map. */
+export function invert(
+  edges: Readonly<Record<string, readonly string[]>>,
 ): ReadonlyMap<string, readonly string[]> {
-  const back = new Map<string, string[]>();
-  for (const [from, targets] of Object.entries(arrows)) {
+  const inverse = new Map<string, string[]>();
+  for (const [from, targets] of Object.entries(edges)) {
     for (const to of targets) {
-      const sources = back.get(to) ?? [];
+      const sources = inverse.get(to) ?? [];
       sources.push(from);
-      back.set(to, sources);
+      inverse.set(to, sources);
     }
   }
-  return back;
+  return inverse;
 }
 
-/** All that can be reached from `seeds`, these among them. */
+/** Returns all names reachable from `seeds`, including the seeds. */
 export function closure(
   seeds: Iterable<string>,
   next: (name: string) => readonly string[],

@@ -1,16 +1,13 @@
 /**
- * Strongly connected components: every cycle lies within one. Tarjan (1972), without recursion, time
- * O(vertices + edges).
+ * Strongly connected components by an iterative version of Tarjan's algorithm (1972), in O(vertices
+ * + edges). Every cycle lies within one component.
  *
  * @module
  */
-import { reasons } from "./graph.ts";
+import { relationsBetween } from "./graph.ts";
 import type { Graph } from "./graph.ts";
 
-/**
- * Memory that one search after the other takes: millions of vertices, or a million times a few, would
- * keep the garbage collector busy.
- */
+/** Scratch arrays reused across searches to reduce garbage collection. */
 export class Workspace {
   found = new Int32Array(0);
   low = new Int32Array(0);
@@ -18,7 +15,7 @@ export class Workspace {
   pending = new Int32Array(0);
   path = new Int32Array(0);
 
-  /** Makes room for so many vertices; whatever was there is lost. */
+  /** Ensures capacity for `vertices`. Existing contents may be discarded. */
   reserve(vertices: number): void {
     if (vertices <= this.found.length) return;
     for (const name of ["found", "low", "next", "pending", "path"] as const) {
@@ -27,21 +24,22 @@ export class Workspace {
   }
 }
 
-/** In place of the time at which a vertex was found, once its component is known. */
+/** Replaces a vertex's discovery time once its component is known. */
 const DONE = 2 ** 31 - 1;
 
 /**
- * The components of more than one vertex, in the graph of those edges that have a reason in `allowed`;
- * with `alone` also those of one that has an edge to itself. Each ascends; that with the smallest vertex
- * comes first.
+ * Returns the strongly connected components with more than one vertex, using only edges with a
+ * relation in `allowed`. Each component is sorted, and components are ordered by smallest vertex.
+ *
+ * @param includeSelfLoops Whether to include single vertices with an edge to themselves.
  */
 export function components(
   graph: Graph,
   allowed: number,
-  alone = false,
+  includeSelfLoops = false,
   workspace: Workspace = new Workspace(),
 ): number[][] {
-  const { vertices, start, to, why } = graph;
+  const { vertices, start, to, relations } = graph;
   workspace.reserve(vertices);
   const { found, low, next, pending, path } = workspace;
   found.fill(0, 0, vertices);
@@ -63,7 +61,7 @@ export function components(
       while (child < 0 && next[vertex]! < start[vertex + 1]!) {
         const edge = next[vertex]!++;
         const target = to[edge]!;
-        if ((why[edge]! & allowed) === 0) continue;
+        if ((relations[edge]! & allowed) === 0) continue;
         if (found[target] === 0) child = target;
         else if (found[target]! < low[vertex]!) low[vertex] = found[target]!;
       }
@@ -75,7 +73,10 @@ export function components(
       if (depth >= 0) low[path[depth]!] = Math.min(low[path[depth]!]!, low[vertex]!);
       if (low[vertex] !== found[vertex]) continue;
       const first = pending.lastIndexOf(vertex, pendingCount - 1);
-      if (pendingCount - first > 1 || (alone && (reasons(graph, vertex, vertex) & allowed) !== 0))
+      if (
+        pendingCount - first > 1 ||
+        (includeSelfLoops && (relationsBetween(graph, vertex, vertex) & allowed) !== 0)
+      )
         result.push([...pending.slice(first, pendingCount).sort()]);
       for (; pendingCount > first; pendingCount--) found[pending[pendingCount - 1]!] = DONE;
     }

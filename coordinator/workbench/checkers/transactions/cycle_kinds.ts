@@ -1,23 +1,22 @@
 /**
- * The named kinds of cycles among transactions, the edges that each consists of, and the name of a
- * given cycle. After Adya (1999): G0 has only writes, G1c at least one read, G-single one
- * anti-dependency, G-nonadjacent several of which no two are adjacent, G2 several. `-item` means
- * that no predicate is involved, which applies to all cycles here; `-process` and `-realtime` that
- * the cycle needs the order within a process, or in real time.
+ * Classifies dependency cycles, following Adya (1999). G0 has only write-write edges, G1c has at
+ * least one write-read edge, G-single has one anti-dependency, G-nonadjacent has several
+ * nonadjacent ones, and G2 has several. The suffix `-item` means that no predicates are involved,
+ * which is always true here. `-process` and `-realtime` mean that the cycle includes such an edge.
  *
  * @module
  */
 import { PROCESS, REALTIME, RW, RW_REALTIME, WR, WW } from "./graph.ts";
 import type { ConsistencyModel } from "./models.ts";
 
-/** How many anti-dependencies a cycle has; "apart": two or more, none next to another. */
+/** Number of anti-dependencies in a cycle. "apart" means two or more, none of them adjacent. */
 export type AntiDependencies = "none" | "one" | "apart" | "several";
 
 export interface CycleKind {
   readonly name: string;
-  /** Edges that may be used at any time; anti-dependencies are limited by `antiDependencies`. */
+  /** Relations that may be used without limit. `antiDependencies` constrains the rest. */
   readonly free: number;
-  /** At least one edge with a reason in each of these. */
+  /** Relation masks that must each match at least one edge. */
   readonly required: readonly number[];
   readonly antiDependencies: AntiDependencies;
 }
@@ -31,8 +30,8 @@ const BASE: readonly CycleKind[] = [
 ];
 
 /**
- * How far an anomaly is from those that nothing else is proof of. Elle looks for the nearest first, and
- * then for nothing that this is proof of.
+ * Each anomaly's depth in the implication graph. Elle searches in this order and skips anomalies
+ * implied by one already found.
  */
 const DEPTHS: Readonly<Record<string, number>> = {
   "G-single-item": 0,
@@ -52,18 +51,21 @@ const DEPTHS: Readonly<Record<string, number>> = {
   "G2-item-realtime": 12,
 };
 
-/** All kinds, in the order in which they are looked for. */
+/** All cycle kinds, in search order. */
 export const KINDS: readonly CycleKind[] = BASE.flatMap((kind) => [
   kind,
-  inOrderOf(kind, PROCESS, "process"),
-  inOrderOf(kind, REALTIME, "realtime"),
+  withOrder(kind, PROCESS, "process"),
+  withOrder(kind, REALTIME, "realtime"),
 ]).toSorted((a, b) => DEPTHS[a.name]! - DEPTHS[b.name]!);
 
-/** Anti-dependencies of real time count where anti-dependencies and real time do. */
-function inOrderOf(kind: CycleKind, reason: number, suffix: string): CycleKind {
+/**
+ * Derives the process or realtime variant of a kind. Realtime variants that allow anti-dependencies
+ * also allow those inferred from real time.
+ */
+function withOrder(kind: CycleKind, relation: number, suffix: string): CycleKind {
   const { name, free, required, antiDependencies } = kind;
   const order =
-    reason === REALTIME && antiDependencies !== "none" ? REALTIME | RW_REALTIME : reason;
+    relation === REALTIME && antiDependencies !== "none" ? REALTIME | RW_REALTIME : relation;
   return {
     ...kind,
     name: `${name}-${suffix}`,
@@ -72,16 +74,16 @@ function inOrderOf(kind: CycleKind, reason: number, suffix: string): CycleKind {
   };
 }
 
-/** A graph that has no cycle if a model holds. */
+/** A subgraph that a consistency model requires to be acyclic. */
 export interface Acyclic {
   readonly model: ConsistencyModel;
   readonly anomaly: string;
   readonly free: number;
-  /** Whether one anti-dependency may follow each other edge. */
+  /** Whether cycles may also include nonadjacent anti-dependencies. */
   readonly antiDependenciesApart: boolean;
 }
 
-/** For each model the graph without cycles, weaker models first. */
+/** The acyclicity requirement of each model, weakest first. */
 export const ACYCLIC: readonly Acyclic[] = [
   acyclic("read-uncommitted", "PL-1", WW),
   acyclic("read-committed", "PL-2", WW | WR),
@@ -117,17 +119,19 @@ function acyclic(
   return { model, anomaly: `${level}-cycle-exists`, free, antiDependenciesApart };
 }
 
-/** What a cycle is called whose edges are there for these reasons, one each. */
-export function cycleName(why: readonly number[]): string {
-  const antiDependencies = why.filter(isAnti).length;
-  const touching = why.some((reason, at) => isAnti(reason) && isAnti(why.at(at - 1)));
-  const inTime = why.includes(REALTIME) || why.includes(RW_REALTIME);
-  const order = inTime ? "-realtime" : why.includes(PROCESS) ? "-process" : "";
+/** Returns the anomaly name for a cycle, given one relation per edge. */
+export function cycleName(relations: readonly number[]): string {
+  const antiDependencies = relations.filter(isAnti).length;
+  const hasAdjacent = relations.some(
+    (relation, at) => isAnti(relation) && isAnti(relations.at(at - 1)),
+  );
+  const hasRealtime = relations.includes(REALTIME) || relations.includes(RW_REALTIME);
+  const order = hasRealtime ? "-realtime" : relations.includes(PROCESS) ? "-process" : "";
   if (antiDependencies === 1) return `G-single-item${order}`;
-  if (antiDependencies > 1) return `${touching ? "G2-item" : "G-nonadjacent-item"}${order}`;
-  return `${why.includes(WR) ? "G1c" : "G0"}${order}`;
+  if (antiDependencies > 1) return `${hasAdjacent ? "G2-item" : "G-nonadjacent-item"}${order}`;
+  return `${relations.includes(WR) ? "G1c" : "G0"}${order}`;
 }
 
-function isAnti(reason: number | undefined): boolean {
-  return reason === RW || reason === RW_REALTIME;
+function isAnti(relation: number | undefined): boolean {
+  return relation === RW || relation === RW_REALTIME;
 }

@@ -1,7 +1,7 @@
 /**
- * Searches for a cycle of a certain kind like Elle: breadth first over simple paths, from each
- * transaction in turn, in Elle's order. The number of paths can explode, so a budget limits the
- * search. It is only used for small components.
+ * Searches for a cycle of a given kind as Elle does: breadth-first over simple paths, starting from
+ * each transaction in Elle's order. The number of paths can grow exponentially, so the search has a
+ * step budget and is used only for small components.
  *
  * @module
  */
@@ -10,39 +10,39 @@ import { PROCESS, REALTIME, RW, WR, WW } from "./graph.ts";
 import type { Graph } from "./graph.ts";
 import { trieOrder } from "./visiting_order.ts";
 
-/** The remaining steps, counted down in place. */
+/** Remaining search steps, decremented in place. */
 export interface Budget {
   steps: number;
 }
 
 interface Neighbor {
   readonly to: number;
-  readonly why: number;
+  readonly relations: number;
 }
 
-/** The part of a graph that is searched. */
-interface Field {
+/** The subgraph being searched. */
+interface Subgraph {
   readonly order: readonly number[];
   readonly out: ReadonlyMap<number, readonly Neighbor[]>;
 }
 
-/** A path, by its last vertex and how it came there. */
+/** A path, stored as a linked list from its last vertex. */
 interface Path {
   readonly vertex: number;
   readonly before: Path | undefined;
   readonly length: number;
-  /** Which of the kind's requirements are still open, as bits. */
-  readonly open: number;
+  /** Bitmask of the cycle kind's unmet requirements. */
+  readonly unmet: number;
   /** Anti-dependencies that the path still needs. */
-  readonly owed: number;
+  readonly rwNeeded: number;
   readonly rule: "free" | "spent" | "one" | "apart" | "just-taken";
 }
 
-const SINGLE_REASONS = [WW, WR, RW, PROCESS, REALTIME];
+const SINGLE_RELATIONS = [WW, WR, RW, PROCESS, REALTIME];
 
 /**
- * The vertices of a cycle of this kind, without the first again at the end, or undefined when there is
- * none or the budget is spent. `hashes` are the {@linkcode placeHash} of the vertices.
+ * Returns the vertices of a cycle of `kind`, each listed once, or undefined if there is none or the
+ * budget runs out. `hashes` holds each vertex's {@linkcode indexHash}.
  */
 export function searchCycle(
   graph: Graph,
@@ -50,12 +50,12 @@ export function searchCycle(
   kind: CycleKind,
   budget: Budget,
 ): number[] | undefined {
-  const taken = kind.required.reduce((all, why) => all | why, kind.free);
+  const taken = kind.required.reduce((all, relations) => all | relations, kind.free);
   const mask = kind.antiDependencies === "none" ? taken : taken | RW;
-  const everyone = Array.from({ length: graph.vertices }, (_, vertex) => vertex);
-  const field = fieldOf(graph, hashes, everyone, mask);
-  for (const start of field.order) {
-    const found = searchFrom(field, hashes, start, kind, budget);
+  const vertices = Array.from({ length: graph.vertices }, (_, vertex) => vertex);
+  const subgraph = subgraphOf(graph, hashes, vertices, mask);
+  for (const start of subgraph.order) {
+    const found = searchFrom(subgraph, hashes, start, kind, budget);
     if (found !== undefined) return found;
     if (budget.steps <= 0) return undefined;
   }
@@ -63,7 +63,7 @@ export function searchCycle(
 }
 
 function searchFrom(
-  field: Field,
+  subgraph: Subgraph,
   hashes: ArrayLike<number>,
   start: number,
   kind: CycleKind,
@@ -73,18 +73,18 @@ function searchFrom(
   while (paths.length > 0 && budget.steps > 0) {
     const longer: Path[] = [];
     for (const path of paths) {
-      const pin = firstVisit(path);
-      if (pin === undefined) {
-        for (const next of field.out.get(path.vertex) ?? []) {
+      const loopStart = firstVisit(path);
+      if (loopStart === undefined) {
+        for (const next of subgraph.out.get(path.vertex) ?? []) {
           budget.steps--;
           extend(path, next, kind, longer);
         }
         continue;
       }
-      if (path.open !== 0 || path.owed !== 0 || path.rule === "just-taken") continue;
-      const loop = verticesAfter(path, pin);
-      if (pin.before === undefined) return loop;
-      const found = withoutTail(field, hashes, loop, kind, budget);
+      if (path.unmet !== 0 || path.rwNeeded !== 0 || path.rule === "just-taken") continue;
+      const loop = verticesAfter(path, loopStart);
+      if (loopStart.before === undefined) return loop;
+      const found = searchLoop(subgraph, hashes, loop, kind, budget);
       if (found !== undefined) return found;
     }
     paths = longer;
@@ -98,13 +98,13 @@ function firstPath(vertex: number, kind: CycleKind): Path {
     vertex,
     before: undefined,
     length: 1,
-    open: (1 << required.length) - 1,
-    owed: antiDependencies === "none" ? 0 : antiDependencies === "one" ? 1 : 2,
+    unmet: (1 << required.length) - 1,
+    rwNeeded: antiDependencies === "none" ? 0 : antiDependencies === "one" ? 1 : 2,
     rule: antiDependencies === "one" ? "one" : antiDependencies === "apart" ? "apart" : "free",
   };
 }
 
-/** Where the path has been at its last vertex before, if so. */
+/** Returns the path's earlier visit to its last vertex, if any. */
 function firstVisit(path: Path): Path | undefined {
   for (let at = path.before; at !== undefined; at = at.before) {
     if (at.vertex === path.vertex) return at;
@@ -112,19 +112,22 @@ function firstVisit(path: Path): Path | undefined {
   return undefined;
 }
 
-/** The vertices of the loop that begins and ends at `pin`, from there. */
-function verticesAfter(path: Path, pin: Path): number[] {
+/** Returns the vertices of the loop that starts and ends at `loopStart`. */
+function verticesAfter(path: Path, loopStart: Path): number[] {
   const vertices: number[] = [];
   for (let at = path.before; at !== undefined; at = at.before) {
     vertices.push(at.vertex);
-    if (at === pin) break;
+    if (at === loopStart) break;
   }
   return vertices.toReversed();
 }
 
-/** A path met itself, but not where it began: is the loop alone a cycle of this kind? */
-function withoutTail(
-  field: Field,
+/**
+ * For a path that loops back to a vertex other than its start, searches the loop alone for a cycle
+ * of `kind`.
+ */
+function searchLoop(
+  subgraph: Subgraph,
   hashes: ArrayLike<number>,
   loop: readonly number[],
   kind: CycleKind,
@@ -133,13 +136,13 @@ function withoutTail(
   const members = new Set(loop);
   const out = new Map<number, readonly Neighbor[]>();
   for (const vertex of loop) {
-    const inside = (field.out.get(vertex) ?? []).filter(({ to }) => members.has(to));
+    const inside = (subgraph.out.get(vertex) ?? []).filter(({ to }) => members.has(to));
     out.set(
       vertex,
       trieOrder(inside, ({ to }) => hashes[to]!),
     );
   }
-  // The path comes back to where the loop began, so Elle tries that one twice: no difference.
+  // Elle tries the loop's first vertex twice, which does not affect the result.
   for (const start of loop) {
     const found = searchFrom({ order: loop, out }, hashes, start, kind, budget);
     if (found !== undefined) return found;
@@ -147,56 +150,59 @@ function withoutTail(
   return undefined;
 }
 
-/** Adds to `longer` the ways to take this edge: for an anti-dependency, for what is required, or at all. */
-function extend(path: Path, { to, why }: Neighbor, kind: CycleKind, longer: Path[]): void {
-  const { open, owed, rule } = path;
-  const antiDependency = owed > 0 || rule === "one" || rule === "apart" ? RW : 0;
-  let wanted = 0;
-  for (const [at, mask] of kind.required.entries()) if ((open & (1 << at)) !== 0) wanted |= mask;
-  wanted &= ~antiDependency;
-  if ((why & antiDependency) !== 0) take(path, to, RW, kind, longer);
-  if (owed > 0 && path.length === 1) return;
-  for (const reason of SINGLE_REASONS) {
-    if ((why & wanted & reason) !== 0) take(path, to, reason, kind, longer);
+/**
+ * Extends `path` along an edge as an anti-dependency, a required relation or a free relation, and
+ * appends the results to `longer`.
+ */
+function extend(path: Path, { to, relations }: Neighbor, kind: CycleKind, longer: Path[]): void {
+  const { unmet, rwNeeded, rule } = path;
+  const antiDependency = rwNeeded > 0 || rule === "one" || rule === "apart" ? RW : 0;
+  let required = 0;
+  for (const [at, mask] of kind.required.entries()) if ((unmet & (1 << at)) !== 0) required |= mask;
+  required &= ~antiDependency;
+  if ((relations & antiDependency) !== 0) take(path, to, RW, kind, longer);
+  if (rwNeeded > 0 && path.length === 1) return;
+  for (const relation of SINGLE_RELATIONS) {
+    if ((relations & required & relation) !== 0) take(path, to, relation, kind, longer);
   }
-  if (open !== 0 && path.length === 1) return;
-  const free = why & kind.free & ~antiDependency & ~wanted;
-  const reason = SINGLE_REASONS.find((one) => (free & one) !== 0);
-  if (reason !== undefined) take(path, to, reason, kind, longer);
+  if (unmet !== 0 && path.length === 1) return;
+  const free = relations & kind.free & ~antiDependency & ~required;
+  const relation = SINGLE_RELATIONS.find((candidate) => (free & candidate) !== 0);
+  if (relation !== undefined) take(path, to, relation, kind, longer);
 }
 
-function take(path: Path, to: number, reason: number, kind: CycleKind, longer: Path[]): void {
-  let { owed, rule } = path;
-  if ((kind.free & reason) !== 0) {
-    if (reason === RW && owed > 0) owed--;
+function take(path: Path, to: number, relation: number, kind: CycleKind, longer: Path[]): void {
+  let { rwNeeded, rule } = path;
+  if ((kind.free & relation) !== 0) {
+    if (relation === RW && rwNeeded > 0) rwNeeded--;
     if (rule === "just-taken") rule = "apart";
   } else {
     if (rule !== "one" && rule !== "apart") return;
-    owed = Math.max(0, owed - 1);
+    rwNeeded = Math.max(0, rwNeeded - 1);
     rule = rule === "one" ? "spent" : "just-taken";
   }
   const settled = kind.required.findIndex(
-    (mask, at) => (path.open & (1 << at)) !== 0 && (mask & reason) !== 0,
+    (mask, at) => (path.unmet & (1 << at)) !== 0 && (mask & relation) !== 0,
   );
-  const open = settled < 0 ? path.open : path.open & ~(1 << settled);
-  longer.push({ vertex: to, before: path, length: path.length + 1, open, owed, rule });
+  const unmet = settled < 0 ? path.unmet : path.unmet & ~(1 << settled);
+  longer.push({ vertex: to, before: path, length: path.length + 1, unmet, rwNeeded, rule });
 }
 
-/** Those edges that have a reason in `mask`, and the vertices they touch, in visiting order. */
-function fieldOf(
+/** Returns the subgraph of edges with a relation in `mask`, in Elle's traversal order. */
+function subgraphOf(
   graph: Graph,
   hashes: ArrayLike<number>,
   vertices: readonly number[],
   mask: number,
-): Field {
+): Subgraph {
   const touched = new Set<number>();
   const out = new Map<number, readonly Neighbor[]>();
   for (const vertex of vertices) {
     const next: Neighbor[] = [];
     for (let e = graph.start[vertex]!; e < graph.start[vertex + 1]!; e++) {
-      const why = graph.why[e]! & mask;
-      if (why === 0) continue;
-      next.push({ to: graph.to[e]!, why });
+      const relations = graph.relations[e]! & mask;
+      if (relations === 0) continue;
+      next.push({ to: graph.to[e]!, relations });
       touched.add(graph.to[e]!);
     }
     if (next.length === 0) continue;

@@ -1,5 +1,5 @@
 /**
- * Explains cycles: the reason for each edge, as data and as a sentence.
+ * Explains each edge of a cycle, as structured data and as text.
  *
  * @module
  */
@@ -7,71 +7,86 @@ import type { Json } from "../history.ts";
 import type { Cycle } from "./any_cycle.ts";
 import type { AnomalyDraft, CycleStep } from "./findings.ts";
 import { PROCESS, REALTIME, RW, RW_REALTIME, WR, WW } from "./graph.ts";
-import { abridged } from "./sentences.ts";
+import { formatValue } from "./format.ts";
 import type { Transactions } from "./transactions.ts";
 
-/** What lies behind an edge: the key, the value on its near side, and what came after that. */
+/**
+ * Evidence for an edge: the key, the value the source transaction read or wrote, and the next
+ * value.
+ */
 export interface Reason {
   readonly key: Json;
   /** null is the initial state. */
   readonly value: Json;
   readonly next?: Json;
-  /** Whether the near side wrote that value, where it might have read it. */
+  /** Whether the source transaction wrote the value rather than read it. */
   readonly wrote?: boolean;
-  /** How one knows what came after it, where that is not plain. */
+  /** Evidence for the version order, if it is not obvious. */
   readonly shownBy?: string;
 }
 
-/** Finds the values behind an edge of data that is known to be there. */
-export type FindReason = (from: number, to: number, why: number) => Reason | undefined;
+/** Finds the evidence for an existing data dependency. */
+export type FindReason = (from: number, to: number, relation: number) => Reason | undefined;
 
-/** Words for the writes of a workload, such as "appended". */
-export interface Wording {
+/** A workload's verb for writes, such as "appended", and its evidence lookup. */
+export interface Explainer {
   readonly wrote: string;
   readonly find: FindReason;
 }
 
-export function cycleCase(
+export function explainCycle(
   transactions: Transactions,
   cycle: Cycle,
-  wording: Wording,
+  explainer: Explainer,
 ): AnomalyDraft {
-  const { vertices, why } = cycle;
+  const { vertices, relations } = cycle;
   const steps = vertices.map((from, at) =>
-    stepOf(transactions, from, vertices[(at + 1) % vertices.length]!, why[at]!, wording),
+    explainStep(
+      transactions,
+      from,
+      vertices[(at + 1) % vertices.length]!,
+      relations[at]!,
+      explainer,
+    ),
   );
   const [first] = vertices;
   return {
-    sentence: `${steps.map(({ sentence }) => sentence).join("; ")}. So T${first} comes before itself.`,
+    sentence: `${steps.map(({ sentence }) => sentence).join("; ")}. So T${first} precedes itself, a contradiction.`,
     transactions: vertices,
     steps,
   };
 }
 
-function stepOf(
+function explainStep(
   transactions: Transactions,
   from: number,
   to: number,
-  why: number,
-  { wrote, find }: Wording,
+  relationBit: number,
+  { wrote, find }: Explainer,
 ): CycleStep {
   const { operations } = transactions;
   const [before, after] = [operations[from]!, operations[to]!];
-  if (why === PROCESS) {
-    const sentence = `process ${before.process} did T${from} before T${to}`;
+  if (relationBit === PROCESS) {
+    const sentence = `process ${before.process} executed T${from} before T${to}`;
     return { from, to, relation: "process", sentence };
   }
-  if (why === REALTIME) {
+  if (relationBit === REALTIME) {
     const sentence =
-      `T${from} was complete (event ${before.completedAt}) ` +
+      `T${from} completed (event ${before.completedAt}) ` +
       `before T${to} was invoked (event ${after.invokedAt})`;
     return { from, to, relation: "realtime", sentence };
   }
-  const relation = RELATIONS.get(why)!;
-  const reason = find(from, to, why);
+  const relation = RELATIONS.get(relationBit)!;
+  const reason = find(from, to, relationBit);
   if (reason === undefined) return { from, to, relation, sentence: `T${to} depends on T${from}` };
   const { key, value, next, shownBy } = reason;
-  const sentence = sentenceOf(from, to, reason.wrote === true ? WW : why, reason, wrote);
+  const sentence = describeDependency(
+    from,
+    to,
+    reason.wrote === true ? WW : relationBit,
+    reason,
+    wrote,
+  );
   return {
     from,
     to,
@@ -90,17 +105,18 @@ const RELATIONS: ReadonlyMap<number, CycleStep["relation"]> = new Map([
   [RW_REALTIME, "rw"],
 ] as const);
 
-function sentenceOf(
+function describeDependency(
   from: number,
   to: number,
-  why: number,
+  relation: number,
   { key, value, next = null }: Reason,
   wrote: string,
 ): string {
-  const of = `key ${abridged(key)}`;
-  if (why === WR) return `T${from} ${wrote} ${abridged(value)} (${of}), which T${to} read`;
-  if (why === WW)
-    return `T${from} ${wrote} ${abridged(value)} (${of}), T${to} ${wrote} ${abridged(next)} after it`;
-  const state = value === null ? "its initial state" : `the state that ${abridged(value)} left`;
-  return `T${from} read ${of} in ${state}, T${to} ${wrote} ${abridged(next)} after that`;
+  const keyLabel = `key ${formatValue(key)}`;
+  if (relation === WR)
+    return `T${from} ${wrote} ${formatValue(value)} (${keyLabel}), which T${to} read`;
+  if (relation === WW)
+    return `T${from} ${wrote} ${formatValue(value)} (${keyLabel}), T${to} ${wrote} ${formatValue(next)} after it`;
+  const state = value === null ? "its initial state" : `the state after ${formatValue(value)}`;
+  return `T${from} read ${keyLabel} in ${state}, T${to} ${wrote} ${formatValue(next)} after that`;
 }

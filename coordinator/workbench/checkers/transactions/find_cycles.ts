@@ -1,5 +1,5 @@
 /**
- * The last part of both checks: the cycles among transactions.
+ * Cycle detection, the final phase of the list-append and rw-register checkers.
  *
  * @module
  */
@@ -13,14 +13,14 @@ import type { ConsistencyModel } from "./models.ts";
 import { addProcessOrder, addRealtimeOrder } from "./time_order.ts";
 import type { Transactions } from "./transactions.ts";
 
-/** Whether these models require the order in real time, or within a process. */
-export function orderAsked(models: readonly ConsistencyModel[]): number {
+/** Returns the extra relation that `models` require: REALTIME, PROCESS or 0. */
+export function requiredOrder(models: readonly ConsistencyModel[]): number {
   return orderNeeded(forbiddenBy(models));
 }
 
 /**
- * Adds the edges of time that the models require to those of data, and records the cycles; or
- * `empty-transaction-graph` if there is no edge at all.
+ * Adds the process or real-time edges that `models` require, then reports cycles. Reports
+ * `empty-transaction-graph` if there are no edges.
  */
 export function findCycles(
   transactions: Transactions,
@@ -30,17 +30,17 @@ export function findCycles(
   findings: AnomalyFindings,
   draft: (cycle: Cycle) => AnomalyDraft,
 ): void {
-  const order = orderAsked(models);
+  const order = requiredOrder(models);
   if (order === PROCESS) addProcessOrder(transactions, edges);
   if (order === REALTIME) addRealtimeOrder(transactions, edges);
   if (edges.count === 0) {
     findings.add("empty-transaction-graph", () => ({
-      sentence: "No transaction depends on any other, so there is nothing to judge by.",
+      sentence: "No transaction depends on any other, so there is nothing to check.",
       transactions: [],
     }));
     return;
   }
-  for (const cycle of namedCycles(edges.graph(), transactions.places, precedence)) {
+  for (const cycle of namedCycles(edges.graph(), transactions.completions, precedence)) {
     findings.add(cycle.name, () => draft(cycle));
   }
 }

@@ -1,52 +1,52 @@
 /**
- * What a check has found, and the verdict on it: as plain data, with a sentence for each case.
+ * Collects transaction anomalies, each with an explanation, and derives the verdict.
  *
  * @module
  */
-import type { Json, Judgement, Verdict } from "../history.ts";
-import { UNJUDGEABLE } from "./anomalies.ts";
+import type { Json, CheckMode, Verdict } from "../history.ts";
+import { INCONCLUSIVE } from "./anomalies.ts";
 import { boundary, forbiddenBy, ruledOutBy } from "./models.ts";
 import type { ConsistencyModel } from "./models.ts";
 import { ACYCLIC } from "./cycle_kinds.ts";
 import type { Transactions } from "./transactions.ts";
 
-/** Cases of one anomaly that a result lists. All are counted. */
+/** Maximum cases listed per anomaly. All are counted. */
 const CASES_MAX = 16;
 
-export interface AnomalyQuestion {
-  /** @default ["strict-serializable"] */
+export interface TransactionCheckOptions {
+  /** Consistency models to check. @default ["strict-serializable"] */
   readonly models?: readonly ConsistencyModel[];
   /** @default "compat" */
-  readonly judgement?: Judgement;
+  readonly mode?: CheckMode;
 }
 
-export interface Involved {
-  /** Its number in the order of invocations, from 0; sentences call it T and this number. */
+export interface InvolvedTransaction {
+  /** Zero-based number in invocation order, written as T0, T1, ... in explanations. */
   readonly transaction: number;
   readonly process: number;
   readonly type: "ok" | "fail" | "info";
-  /** Positions in the history; null when it never was completed. */
+  /** History indexes. `completedAt` is null if the transaction never completed. */
   readonly invokedAt: number;
   readonly completedAt: number | null;
   readonly value: Json;
 }
 
-/** Why one transaction of a cycle comes before the next. */
+/** One edge of a cycle, with its explanation. */
 export interface CycleStep {
   readonly from: number;
   readonly to: number;
   readonly relation: "ww" | "wr" | "rw" | "process" | "realtime";
   readonly key?: Json;
-  /** The value that the first one wrote or read; null is the initial state. */
+  /** The value that `from` wrote or read; null is the initial state. */
   readonly value?: Json;
-  /** The value that the second one put after it. */
+  /** The subsequent value, written by `to`. */
   readonly next?: Json;
   readonly sentence: string;
 }
 
 export interface AnomalyCase {
   readonly sentence: string;
-  readonly transactions: readonly Involved[];
+  readonly transactions: readonly InvolvedTransaction[];
   readonly key?: Json;
   readonly values?: readonly Json[];
   readonly steps?: readonly CycleStep[];
@@ -54,13 +54,13 @@ export interface AnomalyCase {
 
 export interface TransactionsResult {
   readonly valid: Verdict;
-  /** The anomalies that the models forbid, by name, with some cases. */
+  /** Example cases of each prohibited anomaly, by name. */
   readonly anomalies: Readonly<Record<string, readonly AnomalyCase[]>>;
-  /** The number of cases of each. */
+  /** Total number of cases per anomaly. */
   readonly counts: Readonly<Record<string, number>>;
-  /** The weakest models that cannot hold, by all that was found. */
+  /** The weakest models that the anomalies rule out. */
   readonly not: readonly ConsistencyModel[];
-  /** The stronger ones that therefore cannot hold either. */
+  /** Stronger models that are ruled out as a consequence. */
   readonly alsoNot: readonly ConsistencyModel[];
 }
 
@@ -78,7 +78,7 @@ export class AnomalyFindings {
     this.#transactions = transactions;
   }
 
-  /** Adds a case. `draft` is only called if there is room. */
+  /** Counts a case. `draft` is called only if the case will be listed. */
   add(anomaly: string, draft: () => AnomalyDraft): void {
     this.#counts.set(anomaly, (this.#counts.get(anomaly) ?? 0) + 1);
     const cases = this.#cases.get(anomaly) ?? [];
@@ -91,21 +91,21 @@ export class AnomalyFindings {
   result(models: readonly ConsistencyModel[]): TransactionsResult {
     const forbidden = forbiddenBy(models);
     const found = [...this.#cases.keys()];
-    const told = withoutNeedless(
-      found.filter((name) => forbidden.has(name) || UNJUDGEABLE.has(name)).toSorted(),
+    const reported = dropRedundant(
+      found.filter((name) => forbidden.has(name) || INCONCLUSIVE.has(name)).toSorted(),
     );
     const bad = found.some((name) => forbidden.has(name));
-    const { not, alsoNot } = told.length === 0 ? { not: [], alsoNot: [] } : boundary(found);
+    const { not, alsoNot } = reported.length === 0 ? { not: [], alsoNot: [] } : boundary(found);
     return {
-      valid: bad ? false : told.length > 0 ? "unknown" : true,
-      anomalies: Object.fromEntries(told.map((name) => [name, this.#cases.get(name)!])),
-      counts: Object.fromEntries(told.map((name) => [name, this.#counts.get(name)!])),
+      valid: bad ? false : reported.length > 0 ? "unknown" : true,
+      anomalies: Object.fromEntries(reported.map((name) => [name, this.#cases.get(name)!])),
+      counts: Object.fromEntries(reported.map((name) => [name, this.#counts.get(name)!])),
       not,
       alsoNot,
     };
   }
 
-  #involved(transaction: number): Involved {
+  #involved(transaction: number): InvolvedTransaction {
     const { operations } = this.#transactions;
     const operation = operations[transaction]!;
     const { type, invokedAt, completedAt, value } = operation;
@@ -120,8 +120,8 @@ export class AnomalyFindings {
   }
 }
 
-/** That some cycle exists is not worth telling when something with a name rules out the same model. */
-function withoutNeedless(names: readonly string[]): string[] {
+/** Drops generic `*-cycle-exists` anomalies when a specific anomaly rules out the same model. */
+function dropRedundant(names: readonly string[]): string[] {
   const existence = new Map(ACYCLIC.map(({ anomaly, model }) => [anomaly, model]));
   const ruledOut = ruledOutBy(names.filter((name) => !existence.has(name)));
   return names.filter((name) => {

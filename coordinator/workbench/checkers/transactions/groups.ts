@@ -1,30 +1,30 @@
 /**
- * Numbered groups of transactions in flat memory, such as the readers of each state.
+ * Numbered groups of transactions, such as the readers of each version, stored in flat arrays.
  *
  * @module
  */
 
-const MEMBERS_AT_FIRST = 1024;
+const INITIAL_CAPACITY = 1024;
 const NONE = -1;
 
-/** Members of groups, each group in the order in which they were added. */
+/** A multimap from group number to members, in insertion order. */
 export class Groups {
   readonly #last: Int32Array;
-  #member = new Int32Array(MEMBERS_AT_FIRST);
-  #before = new Int32Array(MEMBERS_AT_FIRST);
+  #member = new Int32Array(INITIAL_CAPACITY);
+  #before = new Int32Array(INITIAL_CAPACITY);
   #count = 0;
 
   constructor(groups: number) {
     this.#last = new Int32Array(groups).fill(NONE);
   }
 
-  /** Adds a member, unless it is the one that was added to this group just before. */
+  /** Adds a member, unless it equals the group's last member. */
   add(group: number, member: number): void {
     const last = this.#last[group]!;
     if (last !== NONE && this.#member[last] === member) return;
     if (this.#count === this.#member.length) {
-      this.#member = doubled(this.#member);
-      this.#before = doubled(this.#before);
+      this.#member = grow(this.#member);
+      this.#before = grow(this.#before);
     }
     this.#member[this.#count] = member;
     this.#before[this.#count] = last;
@@ -39,16 +39,16 @@ export class Groups {
     return members.reverse();
   }
 
-  /** Calls `met` for each group that has members here and there. */
-  meet(other: Groups, met: (here: readonly number[], there: readonly number[]) => void): void {
+  /** Calls `visit` for each group that is non-empty in both this and `other`. */
+  join(other: Groups, visit: (left: readonly number[], right: readonly number[]) => void): void {
     for (let group = 0; group < this.#last.length; group++) {
       if (this.#last[group] === NONE || other.#last[group] === NONE) continue;
-      met(this.of(group), other.of(group));
+      visit(this.of(group), other.of(group));
     }
   }
 }
 
-function doubled(old: Int32Array): Int32Array<ArrayBuffer> {
+function grow(old: Int32Array): Int32Array<ArrayBuffer> {
   const grown = new Int32Array(old.length * 2);
   grown.set(old);
   return grown;

@@ -1,31 +1,31 @@
 /**
- * Judges histories of transactions that read lists and append to them. A read of a list shows the
- * order of its elements, and so nearly all dependencies (Kingsbury and Alvaro 2020).
+ * Checker for list-append transactions. Each read reveals the order of appends, from which nearly
+ * all dependencies can be inferred (Kingsbury and Alvaro 2020).
  *
  * @module
  */
 import type { HistoryEvent } from "../history.ts";
-import { findWrittenTwice } from "./dirty_reads.ts";
-import { cycleCase } from "./explain.ts";
+import { findDuplicateWrites } from "./dirty_reads.ts";
+import { explainCycle } from "./explain.ts";
 import type { Reason } from "./explain.ts";
 import { AnomalyFindings } from "./findings.ts";
-import type { AnomalyQuestion, TransactionsResult } from "./findings.ts";
+import type { TransactionCheckOptions, TransactionsResult } from "./findings.ts";
 import { Edges, PROCESS, REALTIME, RW, WR, WW } from "./graph.ts";
 import { Groups } from "./groups.ts";
-import { NULL_READ, STRAY_READ, listOrders } from "./list_orders.ts";
+import { NULL_READ, INCOMPATIBLE_READ, listOrders } from "./list_orders.ts";
 import type { ListOrders } from "./list_orders.ts";
 import { findDirtyUpdates, findListReads } from "./list_reads.ts";
-import { findListViews } from "./list_views.ts";
+import { checkListInternal } from "./list_internal.ts";
 import { findLostUpdates } from "./lost_update.ts";
 import { findCycles } from "./find_cycles.ts";
 import { FAIL, NO_INDEX, OK, identity, transactionsOf } from "./transactions.ts";
 import type { Transactions } from "./transactions.ts";
 
 /**
- * Whether a history of transactions `[["append", key, element], ["r", key, list]]` fits the models that
- * it is asked for, and if not, which anomalies show it.
+ * Checks a history of transactions such as `[["append", key, element], ["r", key, list]]` against
+ * the given consistency models.
  *
- * @throws RangeError when an operation is no such transaction.
+ * @throws RangeError if a transaction is malformed.
  *
  * @example
  * ```ts
@@ -45,30 +45,35 @@ import type { Transactions } from "./transactions.ts";
  */
 export function checkListAppend(
   history: readonly HistoryEvent[],
-  { models = ["strict-serializable"], judgement = "compat" }: AnomalyQuestion = {},
+  { models = ["strict-serializable"], mode = "compat" }: TransactionCheckOptions = {},
 ): TransactionsResult {
   const transactions = transactionsOf(history, "append");
   const findings = new AnomalyFindings(transactions);
-  if (findWrittenTwice(transactions, findings)) return findings.result(models);
+  if (findDuplicateWrites(transactions, findings)) return findings.result(models);
   const orders = listOrders(transactions);
-  findListReads(transactions, orders, judgement, findings);
+  findListReads(transactions, orders, mode, findings);
   findDirtyUpdates(transactions, orders, findings);
-  findListViews(transactions, judgement, findings);
-  const { stateOf, states } = readStates(transactions, orders, judgement === "strict");
+  checkListInternal(transactions, mode, findings);
+  const { stateOf, states } = readStates(transactions, orders, mode === "strict");
   findLostUpdates(transactions, stateOf, states, findings);
   const edges = new Edges(transactions.count);
   const links = linksOf(transactions, orders);
   addEdges(transactions, links, edges);
   findCycles(transactions, edges, PRECEDENCE, models, findings, (cycle) =>
-    cycleCase(transactions, cycle, { wrote: "appended", find: finder(transactions, links) }),
+    explainCycle(transactions, cycle, {
+      wrote: "appended",
+      find: createReasonFinder(transactions, links),
+    }),
   );
   return findings.result(models);
 }
 
-/** Which reason names an edge that has several, in Elle's order. */
+/** Elle's precedence for labeling an edge that has several relations. */
 const PRECEDENCE = [WW, WR, RW, REALTIME, PROCESS] as const;
 
-/** What precedes what, in numbers. States are versions, and after all of these the initial ones by key. */
+/**
+ * Version order lookups. A state is a version number, or `initial + key` for a key's initial state.
+ */
 interface Links {
   /** The state before an append. */
   readonly before: (micro: number) => number;
@@ -95,8 +100,8 @@ function linksOf(transactions: Transactions, orders: ListOrders): Links {
       return versions.known(key[micro]!, last);
     },
     writerOf: (state) => {
-      const by = state < writer.length && state >= 0 ? writer[state]! : NO_INDEX;
-      return by !== NO_INDEX && outcome[by] !== FAIL ? by : NO_INDEX;
+      const writtenBy = state < writer.length && state >= 0 ? writer[state]! : NO_INDEX;
+      return writtenBy !== NO_INDEX && outcome[writtenBy] !== FAIL ? writtenBy : NO_INDEX;
     },
   };
 }
@@ -110,25 +115,25 @@ function addEdges(transactions: Transactions, links: Links, edges: Edges): void 
     for (let m = start[t]!; m < start[t + 1]!; m++) {
       if (writes[m] === 1) {
         const before = links.before(m);
-        const by = links.writerOf(before);
-        if (by !== NO_INDEX) edges.link(by, t, WW);
+        const writtenBy = links.writerOf(before);
+        if (writtenBy !== NO_INDEX) edges.link(writtenBy, t, WW);
         followers.add(before, t);
       } else if (outcome[t] === OK) {
         const seen = links.seen(m);
         if (seen === NO_INDEX) continue;
-        const by = links.writerOf(seen);
-        if (by !== NO_INDEX) edges.link(by, t, WR);
+        const writtenBy = links.writerOf(seen);
+        if (writtenBy !== NO_INDEX) edges.link(writtenBy, t, WR);
         readers.add(seen, t);
       }
     }
   }
-  readers.meet(followers, (before, after) => edges.addAll(before, after, RW));
+  readers.join(followers, (before, after) => edges.addAll(before, after, RW));
 }
 
-function finder(
+function createReasonFinder(
   transactions: Transactions,
   links: Links,
-): (from: number, to: number, why: number) => Reason | undefined {
+): (from: number, to: number, relation: number) => Reason | undefined {
   const { start, writes, key, keys, version, versions } = transactions;
   const valueOf = (state: number): Reason["value"] =>
     state < links.initial ? versions.values[state]! : null;
@@ -138,12 +143,12 @@ function finder(
     }
     return false;
   };
-  return (from, to, why) => {
+  return (from, to, relation) => {
     for (let m = start[to]!; m < start[to + 1]!; m++) {
       const appends = writes[m] === 1;
-      if (appends === (why === WR)) continue;
+      if (appends === (relation === WR)) continue;
       const state = appends ? links.before(m) : links.seen(m);
-      if (why === RW ? !hasRead(from, state) : links.writerOf(state) !== from) continue;
+      if (relation === RW ? !hasRead(from, state) : links.writerOf(state) !== from) continue;
       const reason = { key: keys[key[m]!]!, value: valueOf(state) };
       return appends ? { ...reason, next: versions.values[version[m]!]! } : reason;
     }
@@ -151,7 +156,10 @@ function finder(
   };
 }
 
-/** Numbers for what reads returned: equal lists of a key have one, and no others. */
+/**
+ * Numbers read results, so that two reads share a number exactly if they returned equal lists for
+ * the same key.
+ */
 function readStates(
   { key, keys, lists }: Transactions,
   { longest, prefix }: ListOrders,
@@ -160,18 +168,18 @@ function readStates(
   const first = new Int32Array(keys.length + 1);
   for (const [at, list] of longest.entries()) first[at + 1] = first[at]! + list.length + 2;
   let states = first[keys.length]!;
-  const strays = new Map<string, number>();
-  const strayOf = new Int32Array(key.length);
+  const incompatibleStates = new Map<string, number>();
+  const incompatibleStateOf = new Int32Array(key.length);
   for (let m = 0; m < key.length; m++) {
-    if (prefix[m] !== STRAY_READ) continue;
+    if (prefix[m] !== INCOMPATIBLE_READ) continue;
     const name = `${key[m]} ${identity(lists[m]!)}`;
-    const known = strays.get(name);
-    strayOf[m] = known ?? states++;
-    if (known === undefined) strays.set(name, strayOf[m]!);
+    const known = incompatibleStates.get(name);
+    incompatibleStateOf[m] = known ?? states++;
+    if (known === undefined) incompatibleStates.set(name, incompatibleStateOf[m]!);
   }
   const stateOf = (micro: number): number => {
     const length = prefix[micro]!;
-    if (length === STRAY_READ) return strayOf[micro]!;
+    if (length === INCOMPATIBLE_READ) return incompatibleStateOf[micro]!;
     const seen = length === NULL_READ && nullIsEmpty ? 0 : length;
     return first[key[micro]!]! + seen + 1;
   };

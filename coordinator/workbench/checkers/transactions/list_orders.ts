@@ -1,6 +1,6 @@
 /**
- * The order in which the elements of each list were appended, according to the reads: in a valid
- * history, the longest read of a key contains all others.
+ * Infers each list's append order from reads. In a valid history, every read of a key is a prefix
+ * of the longest read.
  *
  * @module
  */
@@ -9,22 +9,27 @@ import { FAIL, NO_INDEX, OK, identity } from "./transactions.ts";
 import type { Transactions } from "./transactions.ts";
 import { setOrder } from "./visiting_order.ts";
 
-/** A read that returned null, and one that is no prefix of the longest read. */
+/**
+ * Sentinels for a read that returned null and for a read that is not a prefix of the longest read.
+ */
 export const NULL_READ = -1;
-export const STRAY_READ = -2;
+export const INCOMPATIBLE_READ = -2;
 
 export interface ListOrders {
   /** The longest read of each key by an ok transaction; empty when there is none. */
   readonly longest: readonly (readonly Json[])[];
-  /** The longest read as versions, each once, for each key. */
+  /** Each key's longest read as deduplicated version numbers. */
   readonly read: readonly (readonly number[])[];
-  /** What the graph goes by: as `read`, but of a key that was never seen with elements its only append. */
+  /**
+   * Each key's version order. Equals `read`, except that a key's only append is included even if
+   * never read.
+   */
   readonly order: readonly (readonly number[])[];
   /** The index of a version in `order`; {@linkcode NO_INDEX} when it is not there. */
   readonly rank: Int32Array;
   /**
-   * For each micro-operation that is an ok read how many elements of the longest read it holds, or
-   * {@linkcode NULL_READ} or {@linkcode STRAY_READ}.
+   * Per ok read, its length as a prefix of the longest read, {@linkcode NULL_READ} or
+   * {@linkcode INCOMPATIBLE_READ}.
    */
   readonly prefix: Int32Array;
 }
@@ -33,7 +38,7 @@ export function listOrders(transactions: Transactions): ListOrders {
   const { versions } = transactions;
   const longest = longestReads(transactions);
   const prefix = prefixes(transactions, longest);
-  if (settleTies(transactions, longest, prefix)) prefix.set(prefixes(transactions, longest));
+  if (breakTies(transactions, longest, prefix)) prefix.set(prefixes(transactions, longest));
   const read = longest.map((list, key) => {
     const ids = list.map((element) => versions.of(key, element));
     return new Set(ids).size === ids.length ? ids : [...new Set(ids)];
@@ -69,18 +74,18 @@ function longestReads({
 }
 
 /**
- * If a key has several longest reads, one must determine the order. Like Elle, this takes the last
- * one in the order of its set of all reads of the key. Changes `longest`, and returns whether it
- * has changed.
+ * Breaks ties between a key's longest reads as Elle does, by taking the last in Clojure set order.
+ * Updates `longest` and returns whether there were any ties.
  */
-function settleTies(
+function breakTies(
   { count, outcome, start, writes, key, lists }: Transactions,
   longest: (readonly Json[])[],
   prefix: Int32Array,
 ): boolean {
   const tied = new Set<number>();
   for (const [m, length] of prefix.entries()) {
-    if (length === STRAY_READ && lists[m]!.length === longest[key[m]!]!.length) tied.add(key[m]!);
+    if (length === INCOMPATIBLE_READ && lists[m]!.length === longest[key[m]!]!.length)
+      tied.add(key[m]!);
   }
   const reads = new Map([...tied].map((at) => [at, new Map<Json, readonly Json[]>()]));
   for (let t = 0; tied.size > 0 && t < count; t++) {
@@ -98,7 +103,10 @@ function settleTies(
   return tied.size > 0;
 }
 
-/** For each key its only append that may have happened; -1 when there is none, -2 when there are more. */
+/**
+ * Returns the version of each key's only non-failed append: -1 if there is none, -2 if there are
+ * several.
+ */
 function loneAppends({
   count,
   outcome,
@@ -128,7 +136,7 @@ function prefixes(
     for (let m = start[t]!; m < start[t + 1]!; m++) {
       const list = lists[m];
       if (writes[m] === 1 || !list) continue;
-      prefix[m] = isPrefix(list, longest[key[m]!]!) ? list.length : STRAY_READ;
+      prefix[m] = isPrefix(list, longest[key[m]!]!) ? list.length : INCOMPATIBLE_READ;
     }
   }
   return prefix;

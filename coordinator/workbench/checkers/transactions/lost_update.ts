@@ -4,13 +4,14 @@
  * @module
  */
 import type { AnomalyFindings } from "./findings.ts";
-import { abridged } from "./sentences.ts";
+import { formatValue } from "./format.ts";
 import { NO_INDEX, OK } from "./transactions.ts";
 import type { Transactions } from "./transactions.ts";
 
 /**
- * Notes `lost-update` for each state that more than one ok transaction updated. `stateOf` numbers what a
- * micro-operation has read, below `states`: the same for the same value of the same key.
+ * Reports `lost-update` for each state that several ok transactions read and then updated.
+ *
+ * @param stateOf Maps a read to a number below `states` that identifies its key and value.
  */
 export function findLostUpdates(
   { count, outcome, start, writes, key, keys }: Transactions,
@@ -21,7 +22,8 @@ export function findLostUpdates(
   const firstUpdate = new Int32Array(states).fill(NO_INDEX);
   const updates = new Map<number, number[]>();
   const keyOf = new Map<number, number>();
-  // Of each key what the transaction at hand has read first, or that its update is counted already.
+  // Per key: the last transaction to read it and the state it first read (NO_INDEX once its update
+  // is counted).
   const readBy = new Int32Array(keys.length).fill(NO_INDEX);
   const readState = new Int32Array(keys.length);
   for (let t = 0; t < count; t++) {
@@ -50,17 +52,17 @@ export function findLostUpdates(
   }
   for (const [state, all] of updates) {
     const name = keys[keyOf.get(state)!]!;
-    const shown = all.slice(0, SHOWN_MAX);
-    const more = all.length - shown.length;
+    const listed = all.slice(0, SHOWN_MAX);
+    const more = all.length - listed.length;
     findings.add("lost-update", () => ({
       sentence:
-        `${shown.map((t) => `T${t}`).join(", ")}${more > 0 ? ` and ${more} more` : ""} all read the same ` +
-        `state of key ${abridged(name)} and then wrote it: but one, their updates are lost.`,
-      transactions: shown,
+        `${listed.map((t) => `T${t}`).join(", ")}${more > 0 ? ` and ${more} more` : ""} all read the same ` +
+        `state of key ${formatValue(name)} and then wrote it, so all but one update was lost.`,
+      transactions: listed,
       key: name,
     }));
   }
 }
 
-/** Transactions listed in one case. */
+/** Maximum transactions listed per case. */
 const SHOWN_MAX = 8;

@@ -1,13 +1,13 @@
 /**
- * Consistency models: which implies which, and which anomalies each forbids. The table is Elle's (its
- * sources: Adya 1999, Bailis et al. 2013, Cerone et al. 2015, Daudjee and Salem 2006). A model also
- * forbids all that the models it implies forbid, and all that is proof of something forbidden.
+ * The hierarchy of consistency models and the anomalies each forbids, following Elle (based on Adya
+ * 1999, Bailis et al. 2013, Cerone et al. 2015, Daudjee and Salem 2006). A model also forbids
+ * everything its weaker models forbid, and any anomaly that implies a forbidden one.
  *
  * @module
  */
-import { allImplied, allImplying, closure, turned } from "./anomalies.ts";
+import { allImplied, allImplying, closure, invert } from "./anomalies.ts";
 
-/** The models that each one implies directly. */
+/** Maps each model to the weaker models it directly implies. */
 const IMPLIES = {
   "strict-serializable": [
     "serializable",
@@ -67,7 +67,7 @@ const IMPLIES = {
 /** A consistency model by its most common name. */
 export type ConsistencyModel = keyof typeof IMPLIES;
 
-/** Other names, mostly Adya's levels. */
+/** Alternative model names, mostly Adya's isolation levels. */
 const ALIASES: Readonly<Record<string, ConsistencyModel>> = {
   "PL-1": "read-uncommitted",
   "PL-2": "read-committed",
@@ -89,7 +89,7 @@ const ALIASES: Readonly<Record<string, ConsistencyModel>> = {
   "strong-PL-2": "strong-read-committed",
 };
 
-/** What each model forbids beyond what follows from the models it implies. */
+/** Anomalies that each model forbids in addition to those inherited from weaker models. */
 const FORBIDS: Readonly<Partial<Record<ConsistencyModel, readonly string[]>>> = {
   "read-uncommitted": ["G0", "duplicate-elements", "cyclic-versions", "PL-1-cycle-exists"],
   "read-committed": ["G1", "PL-2-cycle-exists"],
@@ -132,21 +132,21 @@ const FORBIDS: Readonly<Partial<Record<ConsistencyModel, readonly string[]>>> = 
 };
 
 /**
- * Anomalies that only strict judgement detects. No model allows them: according to Adya a
- * transaction reads its own writes, and every version has a writer.
+ * Anomalies added for strict mode. No model allows them: in Adya's formalism, transactions read
+ * their own writes and every version has a writer.
  */
 const NEVER_ALLOWED: readonly string[] = ["unseen-own-write", "unwritten-value"];
 
 /** All models, the strongest first. */
 export const MODELS: readonly ConsistencyModel[] = Object.keys(IMPLIES).filter(isModel);
 
-/** The model that is called `name`, if there is one. */
+/** Looks up a model by name or alias. */
 export function modelNamed(name: string): ConsistencyModel | undefined {
   if (isModel(name)) return name;
   return Object.hasOwn(ALIASES, name) ? ALIASES[name] : undefined;
 }
 
-/** The anomalies of which none may be there if all `models` are to hold. */
+/** Returns the anomalies that any of `models` forbids. */
 export function forbiddenBy(models: Iterable<ConsistencyModel>): Set<string> {
   const forbidden = new Set(NEVER_ALLOWED);
   for (const model of [...closure(models, implied)].filter(isModel)) {
@@ -155,28 +155,28 @@ export function forbiddenBy(models: Iterable<ConsistencyModel>): Set<string> {
   return allImplying(forbidden);
 }
 
-/** The models of which none can hold, given these anomalies. */
+/** Returns the models that `anomalies` rule out. */
 export function ruledOutBy(anomalies: Iterable<string>): Set<ConsistencyModel> {
   const seen = allImplied(anomalies);
   const never = NEVER_ALLOWED.some((name) => seen.has(name));
-  const broken = MODELS.filter(
+  const violated = MODELS.filter(
     (model) => forbids(model).some((name) => seen.has(name)) || (never && model === WEAKEST),
   );
-  return withStronger(broken);
+  return withStronger(violated);
 }
 
-/** `models` and all that imply one of them: what cannot hold when these do not. */
+/** Returns `models` and all stronger models. */
 export function withStronger(models: Iterable<ConsistencyModel>): Set<ConsistencyModel> {
   return new Set([...closure(models, (name) => IMPLIED_BY.get(name) ?? [])].filter(isModel));
 }
 
-/** The weakest models that cannot hold, and the stronger ones that therefore cannot either; both sorted. */
+/** The weakest violated models (`not`) and the stronger ones (`alsoNot`), both sorted. */
 export interface Boundary {
   readonly not: readonly ConsistencyModel[];
   readonly alsoNot: readonly ConsistencyModel[];
 }
 
-/** Where the line runs between models that these anomalies rule out and those that they do not. */
+/** Splits the models that `anomalies` rule out into the weakest and the rest. */
 export function boundary(anomalies: Iterable<string>): Boundary {
   const out = ruledOutBy(anomalies);
   const weakest = (model: ConsistencyModel): boolean =>
@@ -188,7 +188,7 @@ export function boundary(anomalies: Iterable<string>): Boundary {
 }
 
 const WEAKEST: ConsistencyModel = "read-uncommitted";
-const IMPLIED_BY = turned(IMPLIES);
+const IMPLIED_BY = invert(IMPLIES);
 
 function isModel(name: string): name is ConsistencyModel {
   return Object.hasOwn(IMPLIES, name);

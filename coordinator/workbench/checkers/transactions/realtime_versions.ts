@@ -1,10 +1,10 @@
 /**
- * The order of the values of a register in real time: if a transaction that used one value ended
- * before a transaction began that used another, the other value is later. Elle can use this
- * (`linearizable-keys?`), but Maelstrom does not: there a read may return any old value unless a
- * transaction reads before it writes.
+ * Infers a register's version order from real time: if a transaction that accessed value A
+ * completed before one that accessed B was invoked, A precedes B. Elle supports this
+ * (`linearizable-keys?`), but Maelstrom does not enable it, and so accepts stale reads unless
+ * transactions read before they write.
  *
- * For single registers this is exact: they are linearizable if and only if no two values precede
+ * This is exact for a single register, which is linearizable if and only if no two values precede
  * each other (Gibbons and Korach 1997).
  *
  * @module
@@ -16,37 +16,39 @@ import { NO_INDEX, OK } from "./transactions.ts";
 import type { Transactions } from "./transactions.ts";
 
 /**
- * Of the writes that began around the time when a value was done with so many are looked at before and
- * after it: more clients seldom write a key at once. What is left out hides no stale read of one key.
+ * Number of writes examined on each side of a value's first completed access. More clients rarely
+ * write one key concurrently, and the limit cannot hide a single-key stale read.
  */
-const NEAR = 16;
+const NEARBY_WRITES = 16;
 
-/** A value that was written, and when it was there for certain. Times are positions in the history. */
+/** A written value and the interval in which the register must have held it, as history indexes. */
 interface Span {
   readonly version: number;
   readonly writer: number;
   readonly writtenFrom: number;
-  /** The transaction that used it and ended first; {@linkcode NO_INDEX} when none has ended. */
+  /**
+   * The first transaction to complete that accessed the value, or {@linkcode NO_INDEX} if none
+   * completed.
+   */
   readonly firstDone: number;
   readonly completedFirst: number;
-  /** The transaction that used it and was invoked last. */
-  readonly lastBegun: number;
+  /** The last-invoked transaction that accessed the value. */
+  readonly lastStarted: number;
   readonly invokedLast: number;
 }
 
 /**
- * Why one value is later than another: `done` had used the earlier one before `begun`, which used
- * the later one.
+ * Evidence for a version order: transaction `earlier` accessed the first value and completed before
+ * `later`, which accessed the second, was invoked.
  */
-export interface InTime {
-  readonly done: number;
-  readonly begun: number;
+export interface RealtimeEvidence {
+  readonly earlier: number;
+  readonly later: number;
 }
 
 /**
- * Adds edges from the transactions that read or wrote a value to those that wrote the next ones,
- * unless the order in time already implies them. `readers` and `writers` are transactions by
- * version.
+ * Adds edges from the readers and writer of each value to the writers of its successors, unless
+ * real-time order already implies them. `readers` and `writers` group transactions by version.
  */
 export function addRealtimeVersions(
   transactions: Transactions,
@@ -65,29 +67,29 @@ export function addRealtimeVersions(
   }
   for (const spans of byKey) {
     for (const [span, next] of successors(spans)) {
-      // Then a transaction has read an old value, which is clearer in the other direction.
+      // This is a stale read, which the edge in the opposite direction explains more clearly.
       if (isBefore(next.writer, span.writer)) continue;
-      for (const dealt of [span.writer, ...readers.of(span.version)])
-        if (!isBefore(dealt, next.writer)) edges.link(dealt, next.writer, RW_REALTIME);
+      for (const accessor of [span.writer, ...readers.of(span.version)])
+        if (!isBefore(accessor, next.writer)) edges.link(accessor, next.writer, RW_REALTIME);
     }
   }
 }
 
-/** How real time shows that `after` was written after `before`, if it does. */
-export function inTime(
+/** Returns real-time evidence that version `before` precedes version `after`, if there is any. */
+export function realtimeEvidence(
   transactions: Transactions,
   readers: Groups,
   writers: Groups,
   before: number,
   after: number,
-): InTime | undefined {
+): RealtimeEvidence | undefined {
   const [earlier, later] = [before, after].map((version) => {
     const [writer] = writers.of(version);
     return writer === undefined ? undefined : spanOf(transactions, version, writer, readers);
   });
   if (earlier === undefined || later === undefined) return undefined;
   if (earlier.completedFirst >= later.invokedLast) return undefined;
-  return { done: earlier.firstDone, begun: later.lastBegun };
+  return { earlier: earlier.firstDone, later: later.lastStarted };
 }
 
 function spanOf(
@@ -98,21 +100,21 @@ function spanOf(
 ): Span {
   const { operations, outcome } = transactions;
   const writtenFrom = operations[writer]!.invokedAt;
-  let [lastBegun, invokedLast] = [writer, writtenFrom];
+  let [lastStarted, invokedLast] = [writer, writtenFrom];
   // A write with an unknown outcome may happen at any time.
   let [firstDone, completedFirst] =
     outcome[writer] === OK ? [writer, operations[writer]!.completedAt] : [NO_INDEX, Infinity];
   for (const reader of readers.of(version)) {
     const { invokedAt, completedAt } = operations[reader]!;
-    if (invokedAt > invokedLast) [lastBegun, invokedLast] = [reader, invokedAt];
+    if (invokedAt > invokedLast) [lastStarted, invokedLast] = [reader, invokedAt];
     if (completedAt < completedFirst) [firstDone, completedFirst] = [reader, completedAt];
   }
-  return { version, writer, writtenFrom, firstDone, completedFirst, lastBegun, invokedLast };
+  return { version, writer, writtenFrom, firstDone, completedFirst, lastStarted, invokedLast };
 }
 
 /**
- * Pairs of values of one key: the second was written after the first and, as far as is known,
- * before all others that were. The value that was used up first is always among them.
+ * Yields each value of a key paired with its possible immediate successors. The successor with the
+ * earliest completed access is always included.
  */
 function* successors(spans: Span[]): Generator<readonly [Span, Span]> {
   if (spans.length < 2) return;
@@ -123,17 +125,18 @@ function* successors(spans: Span[]): Generator<readonly [Span, Span]> {
     if (done === undefined) continue;
     yield [span, done];
     const at = firstIndex(spans.length, (i) => spans[i]!.writtenFrom > span.completedFirst);
-    for (const next of spans.slice(Math.max(0, at - NEAR), at + NEAR)) {
+    for (const next of spans.slice(Math.max(0, at - NEARBY_WRITES), at + NEARBY_WRITES)) {
       if (next === span || next === done || next.writtenFrom > done.completedFirst) continue;
       if (next.invokedLast > span.completedFirst) yield [span, next];
     }
   }
 }
 
-/** Finds of those that came after a value the one that was done with first. */
+/** Returns a function that finds a value's successor with the earliest completed access. */
 function firstDoneAfter(spans: readonly Span[]): (span: Span) => Span | undefined {
   const byLast = spans.toSorted((a, b) => a.invokedLast - b.invokedLast);
-  // Of those from each place on the two that were done with first: one may be the value itself.
+  // Track the two earliest-completed spans of each suffix, because one may be the queried span
+  // itself.
   const first: Span[] = [];
   const second: (Span | undefined)[] = [];
   for (let at = byLast.length - 1; at >= 0; at--) {
@@ -151,13 +154,16 @@ function firstDoneAfter(spans: readonly Span[]): (span: Span) => Span | undefine
   };
 }
 
-/** The first index for which it holds, when it holds for all after it; `count` when for none. */
-function firstIndex(count: number, holds: (index: number) => boolean): number {
+/**
+ * Binary search for the first index that satisfies a monotonic predicate. Returns `count` if none
+ * does.
+ */
+function firstIndex(count: number, predicate: (index: number) => boolean): number {
   let low = 0;
   let high = count;
   while (low < high) {
     const middle = (low + high) >> 1;
-    if (holds(middle)) high = middle;
+    if (predicate(middle)) high = middle;
     else low = middle + 1;
   }
   return low;

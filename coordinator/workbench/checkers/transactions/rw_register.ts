@@ -1,34 +1,39 @@
 /**
- * Judges histories of transactions that read and write registers. Each value is written once, so a
- * read depends on a known writer; the order of writes is only partly known
- * (`register_versions.ts`), so some cycles are not found.
+ * Checker for read-write register transactions. Values are unique, so every read has a known
+ * writer. The version order is only partially known (see `register_versions.ts`), so some cycles go
+ * undetected.
  *
  * @module
  */
 import type { HistoryEvent } from "../history.ts";
-import { findAborted, findIntermediate, findWrittenTwice, noteUnwritten } from "./dirty_reads.ts";
-import { cycleCase } from "./explain.ts";
+import {
+  findAborted,
+  findIntermediate,
+  findDuplicateWrites,
+  reportUnwritten,
+} from "./dirty_reads.ts";
+import { explainCycle } from "./explain.ts";
 import type { Reason } from "./explain.ts";
-import { findCycles, orderAsked } from "./find_cycles.ts";
+import { findCycles, requiredOrder } from "./find_cycles.ts";
 import { AnomalyFindings } from "./findings.ts";
-import type { AnomalyQuestion, TransactionsResult } from "./findings.ts";
+import type { TransactionCheckOptions, TransactionsResult } from "./findings.ts";
 import { Edges, PROCESS, REALTIME, RW, RW_REALTIME, WR, WW } from "./graph.ts";
 import { Groups } from "./groups.ts";
 import { findLostUpdates } from "./lost_update.ts";
-import { addRealtimeVersions, inTime } from "./realtime_versions.ts";
-import { findRegisterViews } from "./register_views.ts";
-import { dealingsOf, versionOrder } from "./register_versions.ts";
+import { addRealtimeVersions, realtimeEvidence } from "./realtime_versions.ts";
+import { checkRegisterInternal } from "./register_internal.ts";
+import { externalAccesses, versionOrder } from "./register_versions.ts";
 import type { VersionOrder } from "./register_versions.ts";
-import { abridged } from "./sentences.ts";
+import { formatValue } from "./format.ts";
 import { FAIL, NO_INDEX, OK, transactionsOf } from "./transactions.ts";
 import type { Transactions } from "./transactions.ts";
 
 /**
- * Whether a history of transactions `[["w", key, value], ["r", key, value]]` fits the models that it is
- * asked for, and if not, which anomalies show it. Of a history in which no transaction depends on
- * another Maelstrom says that it is bad; judged strictly the verdict on it is unknown.
+ * Checks a history of transactions such as `[["w", key, value], ["r", key, value]]` against the
+ * given consistency models. A history without dependencies is invalid in compat mode, as in
+ * Maelstrom, and `unknown` in strict mode.
  *
- * @throws RangeError when an operation is no such transaction.
+ * @throws RangeError if a transaction is malformed.
  *
  * @example
  * ```ts
@@ -43,33 +48,36 @@ import type { Transactions } from "./transactions.ts";
  */
 export function checkRwRegister(
   history: readonly HistoryEvent[],
-  { models = ["strict-serializable"], judgement = "compat" }: AnomalyQuestion = {},
+  { models = ["strict-serializable"], mode = "compat" }: TransactionCheckOptions = {},
 ): TransactionsResult {
   const transactions = transactionsOf(history, "w");
   const findings = new AnomalyFindings(transactions);
-  if (findWrittenTwice(transactions, findings)) return findings.result(models);
-  const strict = judgement === "strict";
-  findReads(transactions, strict, findings);
-  findRegisterViews(transactions, judgement, findings);
+  if (findDuplicateWrites(transactions, findings)) return findings.result(models);
+  const strict = mode === "strict";
+  checkReads(transactions, strict, findings);
+  checkRegisterInternal(transactions, mode, findings);
   const { version, versions } = transactions;
   findLostUpdates(transactions, (micro) => version[micro]!, versions.count, findings);
-  const order = versionOrder(transactions, judgement, findings);
+  const order = versionOrder(transactions, mode, findings);
   const edges = new Edges(transactions.count);
-  const dealers = dealersOf(transactions, strict);
-  const linked = addEdges(transactions, dealers, order, edges);
-  if (strict && orderAsked(models) === REALTIME)
-    addRealtimeVersions(transactions, dealers.readers, dealers.writers, edges);
+  const index = indexAccesses(transactions, strict);
+  const precedes = addEdges(transactions, index, order, edges);
+  if (strict && requiredOrder(models) === REALTIME)
+    addRealtimeVersions(transactions, index.readers, index.writers, edges);
   findCycles(transactions, edges, PRECEDENCE, models, findings, (cycle) =>
-    cycleCase(transactions, cycle, { wrote: "wrote", find: finder(transactions, dealers, linked) }),
+    explainCycle(transactions, cycle, {
+      wrote: "wrote",
+      find: createReasonFinder(transactions, index, precedes),
+    }),
   );
   const result = findings.result(models);
   return !strict && result.valid === "unknown" ? { ...result, valid: false } : result;
 }
 
-/** Which reason names an edge that has several, in Elle's order. */
+/** Elle's precedence for labeling an edge that has several relations. */
 const PRECEDENCE = [WR, WW, RW, RW_REALTIME, REALTIME, PROCESS] as const;
 
-function findReads(transactions: Transactions, strict: boolean, findings: AnomalyFindings): void {
+function checkReads(transactions: Transactions, strict: boolean, findings: AnomalyFindings): void {
   const { count, outcome, start, writes, version, versions, writer, keys } = transactions;
   for (let t = 0; t < count; t++) {
     if (outcome[t] !== OK) continue;
@@ -80,64 +88,67 @@ function findReads(transactions: Transactions, strict: boolean, findings: Anomal
       findIntermediate(transactions, t, read, findings);
       const value = versions.values[read]!;
       if (!strict || value === null || writer[read] !== NO_INDEX) continue;
-      noteUnwritten(t, keys[versions.keyOf[read]!]!, value, findings);
+      reportUnwritten(t, keys[versions.keyOf[read]!]!, value, findings);
     }
   }
 }
 
-/** The transactions that used each version. */
-interface Dealers {
-  /** By version. */
+/** An index of the transactions that accessed each version. */
+interface AccessIndex {
+  /** Readers and writers, grouped by version. */
   readonly readers: Groups;
   readonly writers: Groups;
-  /** By key: the readers of the initial state, and the writers of any other known one. */
-  readonly fresh: Groups;
-  readonly later: Groups;
+  /** Readers of the initial state and writers of non-null values, grouped by key. */
+  readonly initialReaders: Groups;
+  readonly keyWriters: Groups;
 }
 
 /**
- * Elle ignores writes of transactions with an unknown outcome; in strict judgement a write that was
- * read has happened.
+ * Builds the access index. Elle ignores writes of indeterminate transactions; strict mode includes
+ * them, because a write that was read must have committed.
  */
-function dealersOf(transactions: Transactions, strict: boolean): Dealers {
+function indexAccesses(transactions: Transactions, strict: boolean): AccessIndex {
   const { count, outcome, versions, keys } = transactions;
   const readers = new Groups(versions.count);
   const writers = new Groups(versions.count);
-  const fresh = new Groups(keys.length);
-  const later = new Groups(keys.length);
+  const initialReaders = new Groups(keys.length);
+  const keyWriters = new Groups(keys.length);
   for (let t = 0; t < count; t++) {
     if (outcome[t] === FAIL || (outcome[t] !== OK && !strict)) continue;
-    for (const { key, read, written } of dealingsOf(transactions, t)) {
+    for (const { key, read, written } of externalAccesses(transactions, t)) {
       if (read !== NO_INDEX) {
-        if (versions.values[read] === null) fresh.add(key, t);
+        if (versions.values[read] === null) initialReaders.add(key, t);
         readers.add(read, t);
       }
       if (written === NO_INDEX) continue;
       writers.add(written, t);
-      if (versions.values[written] !== null) later.add(key, t);
+      if (versions.values[written] !== null) keyWriters.add(key, t);
     }
   }
-  return { readers, writers, fresh, later };
+  return { readers, writers, initialReaders, keyWriters };
 }
 
-/** Adds the edges of data, and returns whether one version is known to directly precede another. */
+/**
+ * Adds the ww, wr and rw edges. Returns a predicate for whether one version directly precedes
+ * another.
+ */
 function addEdges(
   { versions }: Transactions,
-  { readers, writers, fresh, later }: Dealers,
+  { readers, writers, initialReaders, keyWriters }: AccessIndex,
   order: VersionOrder,
   edges: Edges,
 ): (before: number, after: number) => boolean {
-  writers.meet(readers, (before, after) => {
+  writers.join(readers, (before, after) => {
     edges.addAll(before, after, WR);
     // A transaction that reads what it writes later depends on itself.
     for (const by of before) if (after.includes(by)) edges.add(by, by, WR);
   });
-  fresh.meet(later, (before, after) => edges.addAll(before, after, RW));
+  initialReaders.join(keyWriters, (before, after) => edges.addAll(before, after, RW));
   const successors = new Groups(versions.count);
   for (const [at, before] of order.before.entries()) successors.add(before, order.after[at]!);
-  const follow = (earlier: Groups, why: number): void =>
-    earlier.meet(successors, (before, after) =>
-      edges.addAll(before, [...new Set(after.flatMap((version) => writers.of(version)))], why),
+  const follow = (earlier: Groups, relation: number): void =>
+    earlier.join(successors, (before, after) =>
+      edges.addAll(before, [...new Set(after.flatMap((version) => writers.of(version)))], relation),
     );
   follow(writers, WW);
   follow(readers, RW);
@@ -145,40 +156,40 @@ function addEdges(
     versions.values[before] === null || successors.of(before).includes(after);
 }
 
-function finder(
+function createReasonFinder(
   transactions: Transactions,
-  { readers, writers }: Dealers,
-  linked: (before: number, after: number) => boolean,
-): (from: number, to: number, why: number) => Reason | undefined {
+  { readers, writers }: AccessIndex,
+  precedes: (before: number, after: number) => boolean,
+): (from: number, to: number, relation: number) => Reason | undefined {
   const { keys, versions, writer } = transactions;
-  /** One value after the other in real time. */
-  const timed = (near: number, far: number, wrote: boolean): Reason | undefined => {
-    const known = inTime(transactions, readers, writers, near, far);
+  /** Explains a version order inferred from real time. */
+  const explainRealtime = (source: number, target: number, wrote: boolean): Reason | undefined => {
+    const known = realtimeEvidence(transactions, readers, writers, source, target);
     if (known === undefined) return undefined;
-    const [value, next] = [versions.values[near]!, versions.values[far]!];
-    const did = (t: number, version: number): string =>
-      `T${t}, which ${writer[version] === t ? "wrote" : "read"} ${abridged(versions.values[version]!)}`;
-    const shownBy = `${did(known.done, near)}, was complete before ${did(known.begun, far)}, was invoked`;
-    return { key: keys[versions.keyOf[near]!]!, value, next, wrote, shownBy };
+    const [value, next] = [versions.values[source]!, versions.values[target]!];
+    const describeAccess = (t: number, version: number): string =>
+      `T${t}, which ${writer[version] === t ? "wrote" : "read"} ${formatValue(versions.values[version]!)}`;
+    const shownBy = `${describeAccess(known.earlier, source)}, completed before ${describeAccess(known.later, target)}, was invoked`;
+    return { key: keys[versions.keyOf[source]!]!, value, next, wrote, shownBy };
   };
-  return (from, to, why) => {
-    const theirs = dealingsOf(transactions, to);
-    for (const { key, read, written } of dealingsOf(transactions, from)) {
-      const other = theirs.find((dealing) => dealing.key === key);
-      if (why === RW_REALTIME) {
+  return (from, to, relation) => {
+    const targetAccesses = externalAccesses(transactions, to);
+    for (const { key, read, written } of externalAccesses(transactions, from)) {
+      const other = targetAccesses.find((access) => access.key === key);
+      if (relation === RW_REALTIME) {
         if (other === undefined || other.written === NO_INDEX) continue;
         const reason =
-          (read === NO_INDEX ? undefined : timed(read, other.written, false)) ??
-          (written === NO_INDEX ? undefined : timed(written, other.written, true));
+          (read === NO_INDEX ? undefined : explainRealtime(read, other.written, false)) ??
+          (written === NO_INDEX ? undefined : explainRealtime(written, other.written, true));
         if (reason === undefined) continue;
         return reason;
       }
-      const near = why === RW ? read : written;
-      const far = why === WR ? other?.read : other?.written;
-      if (near === NO_INDEX || far === undefined || far === NO_INDEX) continue;
-      if (why === WR ? near !== far : !linked(near, far)) continue;
-      const reason = { key: keys[key]!, value: versions.values[near]! };
-      return why === WR ? reason : { ...reason, next: versions.values[far]! };
+      const source = relation === RW ? read : written;
+      const target = relation === WR ? other?.read : other?.written;
+      if (source === NO_INDEX || target === undefined || target === NO_INDEX) continue;
+      if (relation === WR ? source !== target : !precedes(source, target)) continue;
+      const reason = { key: keys[key]!, value: versions.values[source]! };
+      return relation === WR ? reason : { ...reason, next: versions.values[target]! };
     }
     return undefined;
   };

@@ -13,31 +13,31 @@ export function addProcessOrder({ count, outcome, operations }: Transactions, ed
   const last = new Map<number, number>();
   for (let t = 0; t < count; t++) {
     if (outcome[t] !== OK) continue;
-    const who = operations[t]!.process;
-    const before = last.get(who);
+    const client = operations[t]!.process;
+    const before = last.get(client);
     if (before !== undefined) edges.add(before, t, PROCESS);
-    last.set(who, t);
+    last.set(client, t);
   }
 }
 
 /**
- * Adds an edge from each ok transaction to those that were invoked after its completion, but none that
- * follows from the others: once a later transaction is complete, it stands for all that were complete
- * before it began. So no transaction has more edges than there are processes (after Elle).
+ * Adds real-time edges from each ok transaction to those invoked after it completed. As in Elle,
+ * transitively implied edges are omitted, so no transaction has more incoming edges than there are
+ * processes.
  */
 export function addRealtimeOrder(transactions: Transactions, edges: Edges): void {
-  const { count, outcome, operations, places } = transactions;
+  const { count, outcome, operations, completions } = transactions;
   const byCompletion = Array.from({ length: count }, (_, t) => t)
     .filter((t) => outcome[t] === OK)
-    .toSorted((a, b) => places[a]! - places[b]!);
+    .toSorted((a, b) => completions[a]! - completions[b]!);
   let frontier: number[] = [];
   let completed = 0;
   for (let t = 0; t < count; t++) {
     const { invokedAt } = operations[t]!;
-    while (completed < byCompletion.length && places[byCompletion[completed]!]! < invokedAt) {
+    while (completed < byCompletion.length && completions[byCompletion[completed]!]! < invokedAt) {
       const done = byCompletion[completed++]!;
-      const begun = operations[done]!.invokedAt;
-      frontier = frontier.filter((before) => places[before]! > begun);
+      const doneInvokedAt = operations[done]!.invokedAt;
+      frontier = frontier.filter((before) => completions[before]! > doneInvokedAt);
       frontier.push(done);
     }
     for (const before of frontier) edges.add(before, t, REALTIME);

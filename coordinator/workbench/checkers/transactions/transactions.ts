@@ -8,7 +8,7 @@ import { type JsonNumber, stringifyJson } from "../../../../robots/engine/json.t
 import { operationsOf } from "../history.ts";
 import type { HistoryEvent, Json, Operation } from "../history.ts";
 
-/** What takes the place of a number where there is none. */
+/** Sentinel for a missing index. */
 export const NO_INDEX = -1;
 
 /** The outcomes of transactions. */
@@ -16,32 +16,32 @@ export const OK = 0;
 export const INFO = 1;
 export const FAIL = 2;
 
-/** Micro-operations of transaction `t` are those from `start[t]` up to, without, `start[t + 1]`. */
+/** A parsed history. The micro-operations of transaction `t` are `[start[t], start[t + 1])`. */
 export interface Transactions {
   readonly operations: readonly Operation[];
   readonly count: number;
   readonly outcome: Uint8Array;
-  /** Where each was completed in the history; those that never were count as after its end. */
-  readonly places: Float64Array;
+  /** History index of each completion. Incomplete transactions get indexes past the end. */
+  readonly completions: Float64Array;
   readonly start: Int32Array;
-  /** For each micro-operation 1 when it writes. */
+  /** Per micro-operation: 1 for a write, 0 for a read. */
   readonly writes: Uint8Array;
   readonly key: Int32Array;
-  /** The version that was written; of a register also the one that was read. */
+  /** Per micro-operation: the version written or, for registers, read. */
   readonly version: Int32Array;
-  /** The result of a read of a list. */
+  /** Per micro-operation: the list that was read, if any. */
   readonly lists: readonly (readonly Json[] | null)[];
   readonly keys: readonly Json[];
-  readonly versions: VersionOrder;
-  /** Which transaction wrote a version, and whether it wrote another one of the key afterwards. */
+  readonly versions: VersionTable;
+  /** Per version: its writer, and whether that transaction later wrote the key again. */
   readonly writer: Int32Array;
   readonly overwritten: Uint8Array;
-  /** Versions that were written more than once: a fault of the test. */
+  /** Versions written more than once, which indicates a bug in the test. */
   readonly writtenTwice: readonly (readonly [version: number, first: number, second: number])[];
 }
 
-/** The values of the versions. */
-export class VersionOrder {
+/** Assigns a version number to each (key, value) pair. */
+export class VersionTable {
   readonly #byKey: Map<Json, number>[] = [];
   readonly keyOf: number[] = [];
   readonly values: Json[] = [];
@@ -50,7 +50,7 @@ export class VersionOrder {
     return this.values.length;
   }
 
-  /** The number of this value of this key, a new one if it was never seen. */
+  /** Returns the version number of a key's value, assigning one if needed. */
   of(key: number, value: Json): number {
     const ofKey = (this.#byKey[key] ??= new Map());
     const name = identity(value);
@@ -63,24 +63,23 @@ export class VersionOrder {
     return version;
   }
 
-  /** The number of this value of this key, {@linkcode NO_INDEX} if it never occurred. */
+  /** Returns the version number of a key's value, or {@linkcode NO_INDEX} if it has none. */
   known(key: number, value: Json): number {
     return this.#byKey[key]?.get(identity(value)) ?? NO_INDEX;
   }
 }
 
-/** Something that is the same for equal values and for no others. */
+/** Returns a Map key that is equal exactly for values with the same JSON. */
 export function identity(value: Json): null | boolean | JsonNumber | string {
   if (typeof value === "object" && value !== null) return `\0${stringifyJson(value)}`;
   return typeof value === "string" && value.startsWith("\0") ? `\0${stringifyJson(value)}` : value;
 }
 
 /**
- * Parses a history in which every operation is a transaction: a list of `[f, key, value]`, where
- * `f` is `r` or `writeName`. Reads of transactions that are not ok are ignored.
+ * Parses a history of transactions, each an array of `[f, key, value]` where `f` is `r` or
+ * `writeName`. Reads are ignored unless the transaction is ok.
  *
- * @throws RangeError when a transaction has another form, because answers of nodes must be checked
- * before.
+ * @throws RangeError if a transaction is malformed. Callers must validate node responses first.
  */
 export function transactionsOf(
   history: readonly HistoryEvent[],
@@ -94,24 +93,25 @@ export function transactionsOf(
   const key = new Int32Array(micros);
   const version = new Int32Array(micros).fill(NO_INDEX);
   let m = 0;
-  const versions = new VersionOrder();
+  const versions = new VersionTable();
   const keys: Json[] = [];
   const keyNumbers = new Map<Json, number>();
   const start = new Int32Array(count + 1);
   const outcome = new Uint8Array(count);
-  const places = new Float64Array(count);
+  const completions = new Float64Array(count);
   for (const [t, operation] of operations.entries()) {
     const ok = operation.type === "ok";
     outcome[t] = ok ? OK : operation.type === "info" ? INFO : FAIL;
-    places[t] = Math.min(operation.completedAt, history.length + t);
+    completions[t] = Math.min(operation.completedAt, history.length + t);
     for (const micro of microsOf(operation)) {
       if (!isList(micro) || micro.length < 2) {
-        throw misfit(operation, "a micro-operation is [f, key, value]");
+        throw invalidHistory(operation, "a micro-operation must be [f, key, value]");
       }
       const f = micro[0]!;
       const value = micro[2] ?? null;
       const isWrite = f === writeName;
-      if (!isWrite && f !== "r") throw misfit(operation, `micro-operations are r or ${writeName}`);
+      if (!isWrite && f !== "r")
+        throw invalidHistory(operation, `micro-operations must be r or ${writeName}`);
       const name = identity(micro[1]!);
       let number = keyNumbers.get(name);
       if (number === undefined) {
@@ -132,7 +132,7 @@ export function transactionsOf(
     operations,
     count,
     outcome,
-    places,
+    completions,
     start,
     writes,
     key,
@@ -173,22 +173,24 @@ function isList(value: Json): value is readonly Json[] {
   return Array.isArray(value);
 }
 
-/** The micro-operations as completed, or if that is unknown, as invoked. */
+/** Returns the micro-operations of an ok completion, or otherwise those of the invocation. */
 function microsOf(operation: Operation): readonly Json[] {
   const value = operation.type === "ok" ? operation.value : operation.argument;
-  if (!isList(value)) throw misfit(operation, "a transaction is a list of micro-operations");
+  if (!isList(value))
+    throw invalidHistory(operation, "a transaction must be an array of micro-operations");
   return value;
 }
 
 function listOf(value: Json, operation: Operation): readonly Json[] | null {
-  if (value !== null && !isList(value)) throw misfit(operation, "a read returns a list or null");
+  if (value !== null && !isList(value))
+    throw invalidHistory(operation, "a read must return an array or null");
   return value;
 }
 
-function misfit(operation: Operation, rule: string): RangeError {
+function invalidHistory(operation: Operation, problem: string): RangeError {
   const { invokedAt, value } = operation;
   return new RangeError(
-    `cannot judge the transaction of process ${operation.process}, invoked at ${invokedAt}, because ${rule}: ` +
+    `invalid history at event ${invokedAt} (process ${operation.process}): ${problem}, ` +
       `got ${stringifyJson(value)}`,
   );
 }

@@ -1,12 +1,12 @@
 /**
- * Operations as the page carries them. The page's script and its renderer share this.
+ * Format of the operations embedded in the page, shared by the renderer and the browser script.
  *
  * @module
  */
 
 /**
- * Process, node, f, type, invoked and completed in microseconds (-1: never), argument, value, error, and
- * the positions of both events in the history.
+ * One operation. `invokedAt` and `completedAt` are history indexes. Both completion fields are -1
+ * if the operation never completed.
  */
 export type OperationRow = readonly [
   client: number,

@@ -1,5 +1,6 @@
 /**
- * The operation timeline: a bar for each operation from its invocation to its end, processes in rows.
+ * Draws the operation timeline: one bar per operation, from invocation to completion, with
+ * processes in rows.
  *
  * @module
  */
@@ -9,12 +10,12 @@ import { drawTimes, LEFT, type Sheet, TOP, xOf } from "../../../ui/web/client/st
 
 const ROW = 16;
 const ROWS_MAX = 1000;
-/** Bars that are at least this wide have their text in them. */
+/** Minimum bar width for drawing a label. */
 const TEXT_PIXELS = 40;
-/** Bars are at least this wide, to be seen and to be hit. */
+/** Minimum bar width, so that short operations stay visible and clickable. */
 const BAR_PIXELS = 2;
 
-/** An operation in its row. Times are seconds; what never ended lasts until the run did. */
+/** Position of an operation in the timeline. Incomplete operations extend to the end of the run. */
 export interface Bar {
   readonly row: number;
   readonly fromS: number;
@@ -29,8 +30,8 @@ export interface Timeline {
 }
 
 /**
- * A process has a row until it is over; then the row is the next one's. So there are about as many rows
- * as clients at the same time, however many processes came after each other.
+ * Assigns processes to rows, reusing a row once its process has finished. The row count therefore
+ * depends on concurrency, not on the total number of processes.
  */
 export function timelineOf(operations: readonly OperationRow[], endS: number): Timeline {
   const spans = new Map<number, { fromUs: number; toUs: number }>();
@@ -85,7 +86,7 @@ export function drawTimeline(
     const barWidth = Math.max(BAR_PIXELS, Math.min(width, xOf(bar.toS, sheet)) - from);
     const y = TOP + bar.row * ROW + 2;
     context.fillStyle = color(type);
-    // What never ended fades: only its beginning is known.
+    // Draw incomplete operations translucent, because their end time is unknown.
     context.globalAlpha = completedUs < 0 ? 0.35 : 1;
     context.fillRect(from, y, barWidth, ROW - 4);
     context.globalAlpha = 1;
@@ -100,7 +101,7 @@ export function drawTimeline(
   }
 }
 
-/** The operation under a point. The last one drawn lies on top. */
+/** Returns the topmost bar at a point. */
 export function barAt({ bars }: Timeline, x: number, y: number, sheet: Sheet): Bar | undefined {
   const row = Math.floor((y - TOP) / ROW);
   return bars.findLast((bar) => {
@@ -110,7 +111,7 @@ export function barAt({ bars }: Timeline, x: number, y: number, sheet: Sheet): B
   });
 }
 
-/** All that is known of an operation, line by line. */
+/** Formats an operation for the detail pane. */
 export function describe([
   client,
   node,
@@ -126,15 +127,15 @@ export function describe([
 ]: OperationRow): string {
   const ended =
     toUs < 0
-      ? "it never ended"
+      ? "never"
       : `${(toUs / 1e6).toFixed(6)} s, after ${((toUs - fromUs) / 1e3).toFixed(3)} ms`;
   return [
     `${type}  ${f}`,
     `process ${client}${node === "" ? "" : ` on ${node}`}`,
     `invoked ${(fromUs / 1e6).toFixed(6)} s (index ${invokedAt} in history.jsonl)`,
     `ended   ${ended}${completedAt < 0 ? "" : ` (index ${completedAt})`}`,
-    `asked   ${argument}`,
-    ...(value === "" ? [] : [`got     ${value}`]),
+    `input   ${argument}`,
+    ...(value === "" ? [] : [`result  ${value}`]),
     ...(error === "" ? [] : [`error   ${error}`]),
   ].join("\n");
 }

@@ -1,11 +1,11 @@
-/**
- * Goal: a row meets the faults that it survives and no others, and is asked for nothing that they rule
- * out.
- */
+/** Tests adding extra faults to a row's plan and relaxing the targets that they invalidate. */
 import { describe, expect, it } from "vitest";
 
-import { faultsOf, harder } from "../../../../coordinator/workbench/challenges/fault_scenario.ts";
-import { HARDSHIPS } from "../../../../coordinator/workbench/challenges/challenge.ts";
+import {
+  faultsOf,
+  addFaults,
+} from "../../../../coordinator/workbench/challenges/fault_scenario.ts";
+import { ALL_FAULT_KINDS } from "../../../../coordinator/workbench/challenges/challenge.ts";
 import { parseExpectations } from "../../../../coordinator/workbench/expectation.ts";
 import {
   badLinks,
@@ -23,53 +23,55 @@ const PLAN: TestPlan = {
 const NONE = { nemesis: [], loss: 0, duplicate: 0 };
 
 function withFault(fault: NemesisKind): TestPlan {
-  return harder(PLAN, { survives: HARDSHIPS }, { ...NONE, nemesis: [fault] });
+  return addFaults(PLAN, { survives: ALL_FAULT_KINDS }, { ...NONE, nemesis: [fault] });
 }
 
-describe("harder()", () => {
-  it("leaves a plan alone when nothing is added", () => {
-    expect(harder(PLAN, { survives: HARDSHIPS }, NONE)).toBe(PLAN);
+describe("addFaults()", () => {
+  it("returns the same plan when no fault is added", () => {
+    expect(addFaults(PLAN, { survives: ALL_FAULT_KINDS }, NONE)).toBe(PLAN);
     const same = { ...NONE, nemesis: ["partition" as const] };
-    expect(harder(PLAN, { survives: HARDSHIPS }, same)).toBe(PLAN);
+    expect(addFaults(PLAN, { survives: ALL_FAULT_KINDS }, same)).toBe(PLAN);
   });
 
-  it("adds what is survived and nothing else", () => {
+  it("adds only the faults that the row tolerates", () => {
     const all = { nemesis: ["kill", "one-way"] as const, loss: 0.1, duplicate: 0.2 };
-    expect(harder(PLAN, { survives: ["one-way", "duplicate"] }, all)).toMatchObject({
+    expect(addFaults(PLAN, { survives: ["one-way", "duplicate"] }, all)).toMatchObject({
       nemesis: { faults: ["partition", "one-way"] },
       faults: badLinks(0, 0.2),
     });
-    expect(harder(PLAN, { survives: ["kill", "loss"] }, all)).toMatchObject({
+    expect(addFaults(PLAN, { survives: ["kill", "loss"] }, all)).toMatchObject({
       nemesis: { faults: ["partition", "kill"] },
       faults: badLinks(0.1),
     });
-    expect(harder(PLAN, { survives: [] }, all)).toBe(PLAN);
+    expect(addFaults(PLAN, { survives: [] }, all)).toBe(PLAN);
   });
 
-  it("asks for targets only of the network that they are made for", () => {
-    expect(harder(PLAN, { survives: HARDSHIPS }, { ...NONE, loss: 0.1 }).expectations).toEqual([]);
-    expect(harder(PLAN, { survives: [] }, { ...NONE, loss: 0.1 }).expectations).toHaveLength(1);
+  it("drops performance targets only when a fault is added", () => {
+    expect(
+      addFaults(PLAN, { survives: ALL_FAULT_KINDS }, { ...NONE, loss: 0.1 }).expectations,
+    ).toEqual([]);
+    expect(addFaults(PLAN, { survives: [] }, { ...NONE, loss: 0.1 }).expectations).toHaveLength(1);
   });
 
-  it("asks for availability unless nodes are down", () => {
+  it("drops the availability requirement for kills and pauses", () => {
     expect(withFault("one-way").availability).toBe("total");
     expect(withFault("kill").availability).toBeUndefined();
     expect(withFault("pause").availability).toBeUndefined();
   });
 
-  it("changes the pace of a nemesis that is there", () => {
+  it("changes the nemesis interval only if the plan has nemesis faults", () => {
     const quick = { ...NONE, nemesisIntervalMs: 1000 };
-    const { nemesis, expectations } = harder(PLAN, { survives: [] }, quick);
+    const { nemesis, expectations } = addFaults(PLAN, { survives: [] }, quick);
     expect(nemesis).toEqual({ faults: ["partition"], intervalMs: 1000 });
     expect(expectations).toEqual([]);
     const calm = { ...PLAN, nemesis: { faults: [], intervalMs: 10_000 } };
-    expect(harder(calm, { survives: [] }, quick)).toBe(calm);
+    expect(addFaults(calm, { survives: [] }, quick)).toBe(calm);
   });
 });
 
 describe("faultsOf()", () => {
-  it("tells all of them", () => {
+  it("lists nemesis and link faults", () => {
     expect(faultsOf(DEFAULT_PLAN)).toBe("");
-    expect(faultsOf({ ...PLAN, faults: badLinks(0.1) })).toBe("partition, lose 10 % of messages");
+    expect(faultsOf({ ...PLAN, faults: badLinks(0.1) })).toBe("partition, drop 10 % of messages");
   });
 });

@@ -1,12 +1,10 @@
-/**
- * Goal: docs/glomers.md shows the matrix as it is.
- */
+/** Tests that the challenge table in docs/glomers.md matches `ROWS`. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 
 import {
-  HARDSHIPS,
+  ALL_FAULT_KINDS,
   type Challenge,
 } from "../../../../coordinator/workbench/challenges/challenge.ts";
 import { ROWS } from "../../../../coordinator/workbench/challenges/rows.ts";
@@ -20,14 +18,14 @@ function lineOf({
   args = [],
   flags,
   target,
-  survives = HARDSHIPS,
+  survives = ALL_FAULT_KINDS,
 }: Challenge): string {
-  const all = survives.length === HARDSHIPS.length ? "all" : survives.join(", ");
+  const all = survives.length === ALL_FAULT_KINDS.length ? "all" : survives.join(", ");
   const goal = target === undefined ? "" : `\`${target}\``;
   return `| ${id} | ${title} | \`${[program, ...args].join(" ")}\` | \`${flags}\` | ${goal} | ${all} |`;
 }
 
-it("docs/glomers.md has every row, in order, and no other", () => {
+it("docs/glomers.md lists exactly the defined rows, in order", () => {
   const [, after = ""] = readFileSync(PAGE, "utf8").split("## The matrix");
   const [matrix = ""] = after.split("\n## ");
   const lines = matrix.split("\n").filter((line) => /^\| [\da-z]/.test(line));

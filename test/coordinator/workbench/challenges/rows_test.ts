@@ -1,11 +1,9 @@
-/**
- * Goal: the matrix asks of the programs exactly what the reference asks, and says what it adds.
- */
+/** Tests that the challenge rows match the official Gossip Glomers settings. */
 import { describe, expect, it } from "vitest";
 
 import { planOfRow, type RowRequest } from "../../../../cli/glomers/plan.ts";
 import { maelstromCommand } from "../../../../coordinator/workbench/challenges/maelstrom.ts";
-import { HARDSHIPS } from "../../../../coordinator/workbench/challenges/challenge.ts";
+import { ALL_FAULT_KINDS } from "../../../../coordinator/workbench/challenges/challenge.ts";
 import { ROWS, rowsNamed } from "../../../../coordinator/workbench/challenges/rows.ts";
 import {
   DEFAULT_PLAN,
@@ -15,21 +13,21 @@ import {
 import { PROGRAMS } from "../../../../apps/glomers/programs.ts";
 
 const { args: _args, expectations: _expectations, ...WITHOUT_FLAGS } = DEFAULT_PLAN;
-const EASY: RowRequest = { delivery: "exact", nemesis: [], loss: 0, duplicate: 0 };
+const NO_FAULTS: RowRequest = { delivery: "exact", nemesis: [], loss: 0, duplicate: 0 };
 
 function planOf(id: string): TestPlan {
   const [row] = rowsNamed([id]);
-  return planOfRow(row!, "1", EASY);
+  return planOfRow(row!, "1", NO_FAULTS);
 }
 
-/** A row of the facts: what is not said is as Maelstrom has it without a flag. */
+/** Official settings of a challenge. Omitted fields use Maelstrom's defaults. */
 interface Reference extends Partial<TestPlan> {
   readonly id: string;
   readonly workload: TestPlan["workload"];
   readonly count: number;
   readonly seconds: number;
   readonly clients: number;
-  readonly isCut?: boolean;
+  readonly isPartitioned?: boolean;
 }
 
 const BROADCAST = { workload: "broadcast", seconds: 20, rate: 10 } as const;
@@ -46,7 +44,7 @@ const COUNTER = {
   seconds: 20,
   rate: 100,
   clients: 3,
-  isCut: true,
+  isPartitioned: true,
 } as const;
 const KAFKA = { workload: "kafka", seconds: 20, rate: 1000 } as const;
 const TXN = { workload: "txn-rw-register", seconds: 20, rate: 1000 } as const;
@@ -63,11 +61,11 @@ const REFERENCE: readonly Reference[] = [
     rate: 1000,
     clients: 3,
     availability: "total",
-    isCut: true,
+    isPartitioned: true,
   },
   { id: "3a", ...BROADCAST, count: 1, clients: 1 },
   { id: "3b", ...BROADCAST, count: 5, clients: 5 },
-  { id: "3c", ...BROADCAST, count: 5, clients: 5, isCut: true },
+  { id: "3c", ...BROADCAST, count: 5, clients: 5, isPartitioned: true },
   { id: "3d", ...EFFICIENT },
   { id: "3e", ...EFFICIENT },
   { id: "4", ...COUNTER },
@@ -78,26 +76,36 @@ const REFERENCE: readonly Reference[] = [
   { id: "5c-all", ...KAFKA, count: 2, clients: 4 },
   { id: "6a", ...UNCOMMITTED, count: 1, clients: 2, availability: "total" },
   { id: "6b", ...UNCOMMITTED, count: 2, clients: 4 },
-  { id: "6b-total", ...UNCOMMITTED, count: 2, clients: 4, availability: "total", isCut: true },
-  { id: "6c", ...COMMITTED, count: 2, clients: 4, availability: "total", isCut: true },
+  {
+    id: "6b-total",
+    ...UNCOMMITTED,
+    count: 2,
+    clients: 4,
+    availability: "total",
+    isPartitioned: true,
+  },
+  { id: "6c", ...COMMITTED, count: 2, clients: 4, availability: "total", isPartitioned: true },
 ];
 
-describe("the reference's rows", () => {
-  it.each(REFERENCE)("$id is run as there", ({ id, count, seconds, clients, isCut, ...rest }) => {
-    const { args, expectations, ...plan } = planOf(id);
-    expect({ args, expectations, ...plan }).toEqual({
-      args,
-      expectations,
-      ...WITHOUT_FLAGS,
-      nodes: Array.from({ length: count }, (_, n) => `n${n}`),
-      timeLimitMs: seconds * 1000,
-      concurrency: clients,
-      nemesis: { faults: isCut === true ? ["partition"] : [], intervalMs: 10_000 },
-      ...rest,
-    });
-  });
+describe("official challenges", () => {
+  it.each(REFERENCE)(
+    "$id uses the official settings",
+    ({ id, count, seconds, clients, isPartitioned, ...rest }) => {
+      const { args, expectations, ...plan } = planOf(id);
+      expect({ args, expectations, ...plan }).toEqual({
+        args,
+        expectations,
+        ...WITHOUT_FLAGS,
+        nodes: Array.from({ length: count }, (_, n) => `n${n}`),
+        timeLimitMs: seconds * 1000,
+        concurrency: clients,
+        nemesis: { faults: isPartitioned === true ? ["partition"] : [], intervalMs: 10_000 },
+        ...rest,
+      });
+    },
+  );
 
-  it("have targets where the reference has them", () => {
+  it("defines performance targets for 3d, 3e and 5c", () => {
     const targets = ROWS.filter(({ target }) => target !== undefined).map(({ id }) => id);
     expect(targets).toEqual(expect.arrayContaining(["3d", "3e", "5c"]));
     expect(planOf("3d").expectations).toContainEqual({
@@ -114,29 +122,29 @@ describe("the reference's rows", () => {
 });
 
 describe("every row", () => {
-  it.each(ROWS)("$id names faults that there are, and flags that Maelstrom knows", (row) => {
-    expect((row.survives ?? []).filter((each) => !HARDSHIPS.includes(each))).toEqual([]);
+  it.each(ROWS)("$id uses only known faults and Maelstrom flags", (row) => {
+    expect((row.survives ?? []).filter((each) => !ALL_FAULT_KINDS.includes(each))).toEqual([]);
     const flags = row.flags.split(" ").filter((word) => word.startsWith("-"));
     expect(flags.filter((flag) => !MAELSTROM_FLAGS.has(flag))).toEqual([]);
-    // It is a mistake to strike with what the program does not survive.
+    // A row must not inject a fault that its program does not tolerate.
     const { nemesis } = planOf(row.id);
-    expect(nemesis.faults.filter((fault) => !(row.survives ?? HARDSHIPS).includes(fault))).toEqual(
-      [],
-    );
+    expect(
+      nemesis.faults.filter((fault) => !(row.survives ?? ALL_FAULT_KINDS).includes(fault)),
+    ).toEqual([]);
   });
 
-  it("has a name of its own that a shell takes as it is", () => {
+  it("has a unique id that needs no shell quoting", () => {
     const ids = ROWS.map(({ id }) => id);
     expect(new Set(ids).size).toBe(ids.length);
     expect(ids.filter((id) => !/^[a-z0-9-]+$/.test(id))).toEqual([]);
   });
 
-  it("has a program that is there", () => {
+  it("refers to a registered program", () => {
     const missing = ROWS.filter(({ program }) => !Object.hasOwn(PROGRAMS, program));
     expect(missing.map(({ id }) => id)).toEqual([]);
   });
 
-  it("has a command for Maelstrom that a shell splits as it should", () => {
+  it("has a Maelstrom command that needs no shell quoting", () => {
     for (const row of ROWS) {
       const command = maelstromCommand(row);
       expect(command).toMatch(/^maelstrom\/maelstrom test [-a-z0-9. /]+$/);
@@ -146,7 +154,7 @@ describe("every row", () => {
   });
 });
 
-/** Of `maelstrom test`, as far as rows use them. */
+/** The `maelstrom test` flags that rows may use. */
 const MAELSTROM_FLAGS = new Set([
   "-w",
   "--node-count",
@@ -160,17 +168,19 @@ const MAELSTROM_FLAGS = new Set([
   "--consistency-models",
 ]);
 
-describe("the arguments of a program", () => {
-  it("are those for the way in which messages are delivered", () => {
+describe("program arguments", () => {
+  it("selects the arguments for the delivery mode", () => {
     const [row] = rowsNamed(["3d"]);
     const argsOf = (delivery: Delivery): readonly string[] =>
-      planOfRow(row!, "1", { ...EASY, delivery }).args;
+      planOfRow(row!, "1", { ...NO_FAULTS, delivery }).args;
     expect(argsOf("maelstrom")).toEqual(row!.args);
     expect(argsOf("exact")).toEqual(row!.exactArgs);
-    expect(planOfRow(row!, "1", { ...EASY, delivery: "maelstrom" }).delivery).toBe("maelstrom");
+    expect(planOfRow(row!, "1", { ...NO_FAULTS, delivery: "maelstrom" }).delivery).toBe(
+      "maelstrom",
+    );
   });
 
-  it("stand behind its name", () => {
+  it("puts arguments after the program name in the Maelstrom command", () => {
     const [row] = rowsNamed(["1"]);
     expect(maelstromCommand({ ...row!, args: ["--fast", "3"] })).toBe(
       "maelstrom/maelstrom test -w echo --node-count 1 --time-limit 10 --bin bin/hearsay -- node echo --fast 3",
@@ -181,7 +191,7 @@ describe("the arguments of a program", () => {
 const ids = (...patterns: string[]): string[] => rowsNamed(patterns).map(({ id }) => id);
 
 describe("rowsNamed()", () => {
-  it("takes names and stars, and keeps the order of the matrix", () => {
+  it("matches ids and wildcards and returns rows in matrix order", () => {
     expect(ids("3e", "3d")).toEqual(["3d", "3e"]);
     expect(ids("3*")).toEqual(["3a", "3b", "3c", "3d", "3e"]);
     expect(ids("6b")).toEqual(["6b"]);
@@ -189,7 +199,7 @@ describe("rowsNamed()", () => {
     expect(ids("*")).toEqual(ROWS.map(({ id }) => id));
   });
 
-  it.each(["3", "3f", "", "[a-z]*", ".*"])("knows no row %j", (pattern) => {
-    expect(() => rowsNamed(["1", pattern])).toThrow(/must be one of 1, 2, 3a/);
+  it.each(["3", "3f", "", "[a-z]*", ".*"])("throws for the unmatched pattern %j", (pattern) => {
+    expect(() => rowsNamed(["1", pattern])).toThrow(/expected one of 1, 2, 3a/);
   });
 });

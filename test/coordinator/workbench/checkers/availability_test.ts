@@ -1,5 +1,5 @@
 /**
- * Availability against a goal.
+ * Tests the availability checker.
  *
  * @module
  */
@@ -7,13 +7,13 @@ import { expect, test } from "vitest";
 import { availability } from "../../../../coordinator/workbench/checkers/availability.ts";
 import { done } from "./oracle.ts";
 
-const of = (ok: number, not: number) => [
+const historyOf = (ok: number, notOk: number) => [
   ...Array.from({ length: ok }, () => done(0, "read", null)).flat(),
-  ...Array.from({ length: not }, () => done(0, "read", null, null, "info")).flat(),
+  ...Array.from({ length: notOk }, () => done(0, "read", null, null, "info")).flat(),
 ];
 
-test("counts without a goal", () => {
-  expect(availability(of(3, 1), "compat")).toEqual({
+test("reports counts and a valid verdict when there is no goal", () => {
+  expect(availability(historyOf(3, 1), "compat")).toEqual({
     valid: true,
     okCount: 3,
     invokedCount: 4,
@@ -22,19 +22,19 @@ test("counts without a goal", () => {
   });
 });
 
-test("total wants every operation, and one without an end is none", () => {
-  expect(availability(of(3, 0), "compat", "total").valid).toBe(true);
-  expect(availability(of(3, 1), "compat", "total").valid).toBe(false);
-  expect(availability(of(3, 0).slice(0, -1), "compat", "total").valid).toBe(false);
+test("total availability fails on any indeterminate or incomplete operation", () => {
+  expect(availability(historyOf(3, 0), "compat", "total").valid).toBe(true);
+  expect(availability(historyOf(3, 1), "compat", "total").valid).toBe(false);
+  expect(availability(historyOf(3, 0).slice(0, -1), "compat", "total").valid).toBe(false);
 });
 
-test("a fraction is a lower bound", () => {
-  expect(availability(of(3, 1), "compat", 0.75).valid).toBe(true);
-  expect(availability(of(3, 1), "compat", 0.8).valid).toBe(false);
+test("treats a fractional goal as an inclusive lower bound", () => {
+  expect(availability(historyOf(3, 1), "compat", 0.75).valid).toBe(true);
+  expect(availability(historyOf(3, 1), "compat", 0.8).valid).toBe(false);
 });
 
-test("compat rounds to 32 bits as the original does, strict does not", () => {
-  const history = of(9, 1);
+test("rounds the fraction to float32 in compat mode only", () => {
+  const history = historyOf(9, 1);
   expect(availability(history, "compat", 0.9)).toMatchObject({
     valid: false,
     okFraction: Math.fround(0.9),
@@ -42,25 +42,25 @@ test("compat rounds to 32 bits as the original does, strict does not", () => {
   expect(availability(history, "strict", 0.9)).toMatchObject({ valid: true, okFraction: 0.9 });
 });
 
-test("gives the fractions that Maelstrom recorded", () => {
-  // Runs kf-all, kf-clj-part and kf-split: operations, ok, fraction.
+test("matches the fractions that Maelstrom recorded", () => {
+  // Operation count, ok count and fraction from the runs kf-all, kf-clj-part and kf-split.
   const recorded = [
     [942, 937, 0.99469215],
     [485, 478, 0.98556703],
     [689, 679, 0.9854862],
   ] as const;
   for (const [all, ok, fraction] of recorded)
-    expect(availability(of(ok, all - ok), "compat").okFraction).toBe(Math.fround(fraction));
+    expect(availability(historyOf(ok, all - ok), "compat").okFraction).toBe(Math.fround(fraction));
 });
 
-test("where nothing was asked compat is content, and strict does not know", () => {
+test("an empty history with a goal is valid in compat mode and unknown in strict mode", () => {
   expect(availability([], "compat", "total")).toMatchObject({ valid: true, okFraction: 1 });
   expect(availability([], "strict", "total").valid).toBe("unknown");
   expect(availability([], "strict").valid).toBe(true);
 });
 
-test("refuses a goal that is no fraction", () => {
+test("rejects a goal outside 0 to 1", () => {
   expect(() => availability([], "compat", 90)).toThrow(
-    "cannot judge availability because the goal must be a fraction from 0 to 1: got 90",
+    "availability goal must be a fraction from 0 to 1, got 90",
   );
 });

@@ -1,5 +1,5 @@
 /**
- * Echo: what was asked comes back.
+ * Tests the echo checker.
  *
  * @module
  */
@@ -9,10 +9,10 @@ import { echo } from "../../../../coordinator/workbench/checkers/echo.ts";
 import type { Json } from "../../../../coordinator/workbench/checkers/history.ts";
 import { done } from "./oracle.ts";
 
-const echoed = (asked: Json, heard: Json) =>
-  done(0, "echo", asked, { type: "echo_ok", in_reply_to: 1, echo: heard });
+const echoed = (sent: Json, received: Json) =>
+  done(0, "echo", sent, { type: "echo_ok", in_reply_to: 1, echo: received });
 
-test("whatever is asked, its echo is valid", () => {
+test("accepts a correct echo of any JSON payload", () => {
   fc.assert(
     fc.property(fc.array(fc.jsonValue() as fc.Arbitrary<Json>, { minLength: 1 }), (payloads) => {
       const history = payloads.flatMap((payload) =>
@@ -23,18 +23,18 @@ test("whatever is asked, its echo is valid", () => {
   );
 });
 
-test("another answer is an error, and the finding says which", () => {
+test("reports the operation whose response does not match", () => {
   const { valid, errors } = echo([...echoed("a", "a"), ...echoed("b", "B")], "compat");
   expect(valid).toBe(false);
   expect(errors).toMatchObject([{ operation: 2, expected: "b", type: "ok" }]);
 });
 
-test("an answer without an echo is an error", () => {
+test("reports a response without an echo field", () => {
   expect(echo(done(0, "echo", "a", { type: "echo_ok" }), "compat").errorCount).toBe(1);
   expect(echo(done(0, "echo", "a", "a"), "compat").errorCount).toBe(1);
 });
 
-test("an echo that was never answered is an error, as in the original", () => {
+test("reports a request without a response, as Maelstrom does", () => {
   for (const type of ["info", "fail"] as const)
     expect(echo(done(0, "echo", "a", "a", type), "compat").errors).toMatchObject([{ type }]);
   const late = done(0, "echo", "a", { type: "echo_ok", echo: "a" }, "info");
@@ -42,7 +42,7 @@ test("an echo that was never answered is an error, as in the original", () => {
   expect(echo(done(0, "echo", "a").slice(0, 1), "compat").valid).toBe(false);
 });
 
-test("where nothing was asked compat sees no fault, and strict does not know", () => {
+test("an empty history is valid in compat mode and unknown in strict mode", () => {
   expect(echo([], "compat").valid).toBe(true);
   expect(echo([], "strict").valid).toBe("unknown");
 });

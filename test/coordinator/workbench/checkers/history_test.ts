@@ -1,6 +1,4 @@
-/**
- * Goal: a history is read as Jepsen means it: who waited for what, from when to when.
- */
+/** Tests the pairing of invocations and completions, and the merging of verdicts. */
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
@@ -17,8 +15,8 @@ function event(
   return { process, type, f: "read", value };
 }
 
-describe("operations", () => {
-  test("are in the order of invocations, each with its own completion", () => {
+describe("operationsOf", () => {
+  test("pairs invocations with completions, in invocation order", () => {
     const operations = operationsOf([
       event(0, "invoke"),
       event(1, "invoke"),
@@ -39,13 +37,13 @@ describe("operations", () => {
     ]);
   });
 
-  test("that nobody answered may have happened at any time after", () => {
+  test("treats an operation without a completion as indeterminate", () => {
     expect(operationsOf([event(3, "invoke", 7)])).toMatchObject([
       { type: "info", argument: 7, value: 7, completedAt: Infinity, completedNs: Infinity },
     ]);
   });
 
-  test("keep time and what was marked as final", () => {
+  test("preserves timestamps and the final flag", () => {
     const [read] = operationsOf([
       { ...event(0, "invoke"), timeNs: 5, final: true },
       { ...event(0, "ok"), timeNs: 9 },
@@ -53,7 +51,7 @@ describe("operations", () => {
     expect(read).toMatchObject({ invokedNs: 5, completedNs: 9, final: true });
   });
 
-  test("are as many as there are invocations, whatever the order", () => {
+  test("returns one operation per invocation for any interleaving", () => {
     const any = fc.array(fc.record({ process: fc.nat(4), ends: fc.boolean() }));
     fc.assert(
       fc.property(any, (steps) => {
@@ -76,18 +74,22 @@ describe("operations", () => {
   });
 
   test.each([
-    ["a completion of nothing", [event(0, "ok")], "process 0 must have invoked something: event 0"],
     [
-      "a second invocation",
-      [event(2, "invoke"), event(2, "invoke")],
-      "process 2 must not invoke while it waits: event 1",
+      "a completion without an invocation",
+      [event(0, "ok")],
+      "event 0: process 0 has no pending operation to complete",
     ],
-  ])("cannot be read from %s", (_words, history, problem) => {
-    expect(() => operationsOf(history)).toThrow(`cannot read the history because ${problem}`);
+    [
+      "overlapping invocations by one process",
+      [event(2, "invoke"), event(2, "invoke")],
+      "event 1: process 2 already has a pending operation",
+    ],
+  ])("rejects %s", (_name, history, problem) => {
+    expect(() => operationsOf(history)).toThrow(`invalid history at ${problem}`);
   });
 });
 
-test("the worst verdict is the one of all", () => {
+test("merges verdicts so that false overrides unknown and unknown overrides true", () => {
   expect(worst([])).toBe(true);
   expect(worst([true, true])).toBe(true);
   expect(worst([true, "unknown"])).toBe("unknown");

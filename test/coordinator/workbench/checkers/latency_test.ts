@@ -1,5 +1,5 @@
 /**
- * Quantiles and latencies.
+ * Tests quantiles and latency measurement.
  *
  * @module
  */
@@ -7,14 +7,14 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { latencies, quantiles } from "../../../../coordinator/workbench/checkers/latency.ts";
 
-test("takes the value at place n·q, the last one at most", () => {
+test("uses the sorted value at index min(floor(n * q), n - 1)", () => {
   const values = Array.from({ length: 100 }, (_, at) => 100 - at);
   expect(quantiles(values)).toEqual({ "0": 1, "0.5": 51, "0.95": 96, "0.99": 100, "1": 100 });
   expect(quantiles([2, 10])).toEqual({ "0": 2, "0.5": 10, "0.95": 10, "0.99": 10, "1": 10 });
   expect(quantiles([])).toBeUndefined();
 });
 
-test("quantiles are values, and ascend", () => {
+test("returns ascending quantiles that all occur in the input", () => {
   fc.assert(
     fc.property(fc.array(fc.integer(), { minLength: 1 }), (values) => {
       const found = quantiles(values)!;
@@ -26,7 +26,7 @@ test("quantiles are values, and ascend", () => {
   );
 });
 
-test("measures from invocation to completion, apart for each kind and end", () => {
+test("measures latency separately per operation name and completion type", () => {
   const times = [
     [0, "invoke", "read", 0],
     [1, "invoke", "read", 1e6],

@@ -1,5 +1,5 @@
 /**
- * Histories with the verdicts of the original checkers, and short ones written by hand.
+ * Loads recorded histories with Maelstrom's verdicts, and builds short histories for tests.
  *
  * @module
  */
@@ -11,7 +11,7 @@ import type {
   Json,
 } from "../../../../coordinator/workbench/checkers/history.ts";
 
-/** A recorded history, and what the original made of it. */
+/** A recorded history and the reference checker's results. */
 export interface OracleCase<Results> {
   readonly id: number;
   readonly source?: string;
@@ -20,7 +20,7 @@ export interface OracleCase<Results> {
   readonly history: readonly HistoryEvent[];
 }
 
-/** The cases of a file in test/oracle. */
+/** Loads the cases from a file in test/oracle. */
 export function casesOf<Results>(name: string): OracleCase<Results>[] {
   const file = new URL(`../../../oracle/${name}.jsonl.gz`, import.meta.url);
   const lines = gunzipSync(readFileSync(file)).toString().trim().split("\n");
@@ -42,7 +42,7 @@ interface Recorded<Results> extends Omit<OracleCase<Results>, "history"> {
   })[];
 }
 
-/** An operation that nothing comes between. */
+/** Returns an invocation immediately followed by its completion. */
 export function done(
   process: number,
   f: string,
@@ -57,7 +57,7 @@ export function done(
   ];
 }
 
-/** How often each name occurs. */
+/** Counts the occurrences of each name. */
 export function tally(names: Iterable<string>): Record<string, number> {
   const counts: Record<string, number> = {};
   for (const name of names) counts[name] = (counts[name] ?? 0) + 1;

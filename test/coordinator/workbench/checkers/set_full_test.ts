@@ -1,5 +1,5 @@
 /**
- * Sets: what was added is seen, and stays.
+ * Tests the set-full checker.
  *
  * @module
  */
@@ -13,7 +13,7 @@ import type {
 import { setFull } from "../../../../coordinator/workbench/checkers/set_full.ts";
 import { casesOf, done, tally } from "./oracle.ts";
 
-interface Original {
+interface ReferenceResult {
   readonly "valid?": Verdict;
 }
 
@@ -22,7 +22,7 @@ const read = (values: Json, process = 0) => done(process, "read", null, values);
 const finalRead = (values: Json, process = 0) =>
   done(process, "read", null, values, "ok", { final: true });
 
-function breaches(...history: readonly HistoryEvent[][]): string[] {
+function violations(...history: readonly HistoryEvent[][]): string[] {
   const { valid, breaches: found } = setFull(history.flat(), "strict");
   expect(setFull(history.flat(), "compat").breaches).toEqual([]);
   if (found.length > 0) expect(valid).toBe(false);
@@ -31,24 +31,24 @@ function breaches(...history: readonly HistoryEvent[][]): string[] {
   );
 }
 
-test("judges all recorded histories as the original does, to the last field", () => {
-  const cases = casesOf<Original>("set_full");
+test("matches Jepsen's results on all recorded histories", () => {
+  const cases = casesOf<ReferenceResult>("set_full");
   expect(cases).toHaveLength(160);
   for (const { results, history } of cases) {
-    const ours = setFull(history, "compat");
+    const actual = setFull(history, "compat");
     expect({
-      "valid?": ours.valid,
-      "attempt-count": ours.attemptCount,
-      "stable-count": ours.stableCount,
-      "lost-count": ours.lostCount,
-      lost: ours.lost,
-      "never-read-count": ours.neverReadCount,
-      "never-read": ours.neverRead,
-      "stale-count": ours.staleCount,
-      stale: ours.stale,
-      "stable-latencies": ours.stableLatencies,
-      "lost-latencies": ours.lostLatencies,
-      // The original looks for a multiplicity below 1.
+      "valid?": actual.valid,
+      "attempt-count": actual.attemptCount,
+      "stable-count": actual.stableCount,
+      "lost-count": actual.lostCount,
+      lost: actual.lost,
+      "never-read-count": actual.neverReadCount,
+      "never-read": actual.neverRead,
+      "stale-count": actual.staleCount,
+      stale: actual.stale,
+      "stable-latencies": actual.stableLatencies,
+      "lost-latencies": actual.lostLatencies,
+      // Jepsen never reports duplicates, because it tests for a multiplicity below 1.
       duplicated: {},
       "duplicated-count": 0,
     }).toEqual({
@@ -59,21 +59,21 @@ test("judges all recorded histories as the original does, to the last field", ()
   }
 });
 
-test("strict differs from the original where a rule of its own is broken, and nowhere else", () => {
+test("strict mode differs from Jepsen only on violations of its extra rules", () => {
   const rules: string[] = [];
-  const turned: string[] = [];
-  for (const { results, history, source } of casesOf<Original>("set_full")) {
+  const changed: string[] = [];
+  for (const { results, history, source } of casesOf<ReferenceResult>("set_full")) {
     const strict = setFull(history, "strict");
     for (const { kind } of strict.breaches) rules.push(kind);
     if (strict.valid === results["valid?"]) continue;
     expect(strict.breaches).not.toEqual([]);
-    turned.push(`${source}: ${results["valid?"]} to ${strict.valid}`);
+    changed.push(`${source}: ${results["valid?"]} to ${strict.valid}`);
   }
-  expect(tally(rules)).toEqual(RULES_BROKEN);
-  expect(tally(turned)).toEqual(VERDICTS_TURNED);
+  expect(tally(rules)).toEqual(EXPECTED_VIOLATIONS);
+  expect(tally(changed)).toEqual(CHANGED_VERDICTS);
 });
 
-test("an element that the last read misses is lost, with the time for which it was there", () => {
+test("reports an element missing from the last read as lost, with its latency", () => {
   const times = [0, 1, 2, 3, 8, 9].map((ms) => ms * 1e6);
   const history = [added("a"), read(["a"]), read([])]
     .flat()
@@ -86,7 +86,7 @@ test("an element that the last read misses is lost, with the time for which it w
   expect(lostLatencies?.["0.5"]).toBe(1);
 });
 
-test("an element that comes late is stale, and stable from then on", () => {
+test("reports an element that appears late as stale but stable", () => {
   const times = [0, 1, 5, 6, 7, 8].map((ms) => ms * 1e6);
   const history = [added(7), read([]), read([7])]
     .flat()
@@ -96,7 +96,7 @@ test("an element that comes late is stale, and stable from then on", () => {
   expect(worstStale[0]).toMatchObject({ knownAt: 1, lastAbsentAt: 2, lastPresentAt: 4 });
 });
 
-test("the slowest are told of first, and of equally slow ones the last", () => {
+test("lists stale elements by descending latency, with ties in reverse order", () => {
   const values = Array.from({ length: 10 }, (_, value) => value);
   const history = [
     ...values.map((value) => added(value)),
@@ -111,22 +111,22 @@ test("the slowest are told of first, and of equally slow ones the last", () => {
   expect(worstStale.map(({ element }) => element)).toEqual([9, 8, 7, 6, 5, 4, 3, 2]);
 });
 
-test("absence counts only in reads that begin after an element is known", () => {
+test("counts an absence only in reads invoked after the element is known", () => {
   const [begin, end] = read([]);
   const concurrent = setFull([begin!, ...added(1, 1), end!], "compat");
   expect(concurrent).toMatchObject({ valid: "unknown", neverRead: [1], lostCount: 0 });
-  // A read that has it makes it known, even if nobody acknowledged it.
+  // A read makes the element known even if its add was never acknowledged.
   const unanswered = done(1, "broadcast", 1, 1, "info");
   const seen = setFull([unanswered, read([1]), read([])].flat(), "compat");
   expect(seen).toMatchObject({ valid: false, lost: [1] });
 });
 
-test("what nobody ever acknowledged or read need not exist", () => {
+test("accepts an indeterminate add that is never read", () => {
   const history = [done(1, "broadcast", 1, 1, "info"), added(2), read([2])].flat();
   expect(setFull(history, "strict")).toMatchObject({ valid: true, neverRead: [1], stableCount: 1 });
 });
 
-test("without a stable element nothing is certain", () => {
+test("returns unknown when no element is stable", () => {
   expect(setFull([], "compat").valid).toBe("unknown");
   expect(setFull(added(1), "strict").valid).toBe("unknown");
   expect(setFull([...added(1), ...done(0, "read", null, null, "fail")], "strict").valid).toBe(
@@ -134,61 +134,63 @@ test("without a stable element nothing is certain", () => {
   );
 });
 
-test("an element that is added again begins again", () => {
+test("resets an element's state when it is added again", () => {
   const history = [added(1), read([]), added(1), read([1])].flat();
   expect(setFull(history, "compat")).toMatchObject({ valid: true, attemptCount: 1, staleCount: 0 });
   const unread = [added(1), read([1]), added(1)].flat();
   expect(setFull(unread, "compat")).toMatchObject({ valid: "unknown", neverRead: [1] });
 });
 
-test("strict refuses duplicates in a read, and compat only counts them", () => {
+test("duplicates in a read fail strict mode but are only counted in compat mode", () => {
   const history = [added(1), added(2), read([1, 2, 1, 1])].flat();
   const compat = setFull(history, "compat");
   expect(compat).toMatchObject({ valid: true, duplicatedCount: 1 });
   expect(compat.duplicated).toEqual([{ element: 1, count: 3 }]);
-  expect(breaches(history)).toEqual(["duplicated [1]"]);
+  expect(violations(history)).toEqual(["duplicated [1]"]);
 });
 
-test("strict refuses elements that nobody added, or only later", () => {
-  expect(breaches(added(1), read([1, 9]))).toEqual(["phantom [9]"]);
-  expect(breaches(added(1), read([1, 2]), added(2), read([1, 2]))).toEqual(["phantom [2]"]);
+test("strict mode rejects elements read before any add is invoked", () => {
+  expect(violations(added(1), read([1, 9]))).toEqual(["phantom [9]"]);
+  expect(violations(added(1), read([1, 2]), added(2), read([1, 2]))).toEqual(["phantom [2]"]);
   const [begin, end] = added(2, 1);
-  expect(breaches(added(1), [begin!], read([1, 2]), [end!])).toEqual([]);
+  expect(violations(added(1), [begin!], read([1, 2]), [end!])).toEqual([]);
 });
 
-test("strict refuses an element whose adding had failed, unless another try may not have", () => {
+test("strict mode rejects a read of an element whose adds all failed", () => {
   const failed = done(0, "broadcast", 2, 2, "fail");
-  expect(breaches(added(1), failed, read([1, 2]))).toEqual(["failed-yet-read [2]"]);
-  const unsure = done(1, "broadcast", 2, 2, "info");
-  expect(breaches(added(1), failed, unsure, read([1, 2]))).toEqual([]);
-  expect(breaches(added(1), unsure, failed, read([1, 2]))).toEqual([]);
+  expect(violations(added(1), failed, read([1, 2]))).toEqual(["failed-yet-read [2]"]);
+  const indeterminate = done(1, "broadcast", 2, 2, "info");
+  expect(violations(added(1), failed, indeterminate, read([1, 2]))).toEqual([]);
+  expect(violations(added(1), indeterminate, failed, read([1, 2]))).toEqual([]);
 });
 
-test("strict refuses that a process is shown an element, and then not", () => {
-  expect(breaches(added(1), read([1]), read([]), read([1]))).toEqual(["forgotten [1]"]);
-  // What should not have been there may go.
-  expect(breaches(added(1), read([1, 9]), read([1]))).toEqual(["phantom [9]"]);
-  // Another process asks another node, which may lag.
-  expect(breaches(added(1), read([1]), read([], 1), read([1]))).toEqual([]);
+test("strict mode rejects an element that disappears between one process's reads", () => {
+  expect(violations(added(1), read([1]), read([]), read([1]))).toEqual(["forgotten [1]"]);
+  // A phantom element may disappear without a second violation.
+  expect(violations(added(1), read([1, 9]), read([1]))).toEqual(["phantom [9]"]);
+  // A different process reads from a different node, which may lag.
+  expect(violations(added(1), read([1]), read([], 1), read([1]))).toEqual([]);
 });
 
-test("strict refuses a final read without an element that was known before", () => {
-  expect(breaches(added(1), finalRead([], 1), finalRead([1]))).toEqual(["missing-at-the-end [1]"]);
+test("strict mode rejects a final read that omits a known element", () => {
+  expect(violations(added(1), finalRead([], 1), finalRead([1]))).toEqual([
+    "missing-at-the-end [1]",
+  ]);
   expect(setFull([added(1), finalRead([], 1), finalRead([1])].flat(), "compat").valid).toBe(true);
   const [begin, end] = finalRead([], 1);
-  expect(breaches([begin!], added(1), [end!], read([1]))).toEqual([]);
+  expect(violations([begin!], added(1), [end!], read([1]))).toEqual([]);
 });
 
-test("refuses a read that holds no list", () => {
+test("throws on an ok read that is not an array", () => {
   expect(() => setFull(read(7), "compat")).toThrow(
-    "cannot read the history because an ok read must hold a list: event 1",
+    "invalid history at event 1: an ok read must return an array",
   );
 });
 
-test("what sets with growing replicas answer is valid in both modes", () => {
-  // Each process talks to its own replica; a step adds there, reads, or copies one to another.
+test("accepts histories from a correct replicated G-set in both modes", () => {
+  // Each process has its own replica. A step adds to it, reads it or merges it into another.
   const step = fc.record({
-    kind: fc.constantFrom("add", "unsure", "read", "gossip"),
+    kind: fc.constantFrom("add", "indeterminate", "read", "gossip"),
     at: fc.nat(3),
     to: fc.nat(3),
   });
@@ -197,43 +199,43 @@ test("what sets with growing replicas answer is valid in both modes", () => {
       const replicas = [0, 1, 2, 3].map(() => new Set<number>());
       const history: HistoryEvent[] = [];
       for (const [value, { kind, at, to }] of steps.entries()) {
-        if (kind === "add" || kind === "unsure") {
+        if (kind === "add" || kind === "indeterminate") {
           if (kind === "add" || to > 1) replicas[at]!.add(value);
           history.push(...done(at, "broadcast", value, value, kind === "add" ? "ok" : "info"));
         } else if (kind === "read") history.push(...read([...replicas[at]!], at));
-        else for (const one of replicas[at]!) replicas[to]!.add(one);
+        else for (const item of replicas[at]!) replicas[to]!.add(item);
       }
       const all = replicas.flatMap((replica) => [...replica]);
       for (const at of replicas.keys()) history.push(...finalRead([...new Set(all)], at));
-      for (const judgement of ["compat", "strict"] as const)
-        expect(setFull(history, judgement).valid).toBe(all.length > 0 ? true : "unknown");
+      for (const mode of ["compat", "strict"] as const)
+        expect(setFull(history, mode).valid).toBe(all.length > 0 ? true : "unknown");
     }),
   );
 });
 
-test("agrees with a plain reading of the definition", () => {
+test("matches a naive implementation of the definition", () => {
   const event = fc.record({ add: fc.boolean(), process: fc.nat(4), kept: fc.nat() });
   fc.assert(
     fc.property(fc.array(event, { maxLength: 40 }), (events) => {
       const history = overlapping(events);
       const { stable, lost } = byDefinition(history);
-      const ours = setFull(history, "compat");
-      expect([ours.stableCount, ours.lost]).toEqual([stable.length, lost]);
+      const actual = setFull(history, "compat");
+      expect([actual.stableCount, actual.lost]).toEqual([stable.length, lost]);
     }),
     { numRuns: 300 },
   );
 });
 
-/** Every process begins and ends its operations in turn, so that those of different ones overlap. */
+/** Builds a concurrent history in which each process alternates between invoking and completing. */
 function overlapping(
   events: readonly { add: boolean; process: number; kept: number }[],
 ): HistoryEvent[] {
   const open = new Map<number, HistoryEvent>();
   const history: HistoryEvent[] = [];
   for (const [value, { add, process, kept }] of events.entries()) {
-    const begun = open.get(process);
-    const known = events.slice(0, value).flatMap((one, at) => (one.add ? [at] : []));
-    if (begun === undefined) {
+    const pending = open.get(process);
+    const known = events.slice(0, value).flatMap((item, at) => (item.add ? [at] : []));
+    if (pending === undefined) {
       const fresh: HistoryEvent = add
         ? { process, type: "invoke", f: "add", value }
         : { process, type: "invoke", f: "read", value: null };
@@ -241,7 +243,7 @@ function overlapping(
       open.set(process, fresh);
     } else {
       const result = known.filter((at) => ((kept >> (at % 30)) & 1) === 1);
-      history.push({ ...begun, type: "ok", value: begun.f === "add" ? begun.value : result });
+      history.push({ ...pending, type: "ok", value: pending.f === "add" ? pending.value : result });
       open.delete(process);
     }
   }
@@ -249,28 +251,30 @@ function overlapping(
 }
 
 function byDefinition(history: readonly HistoryEvent[]): { stable: Json[]; lost: Json[] } {
-  const begins = new Map<number, number>();
+  const invocations = new Map<number, number>();
   const reads: { from: number; to: number; values: Json[] }[] = [];
   const known = new Map<Json, number>();
   const addedAt = new Map<Json, number>();
   for (const [at, { process, type, f, value }] of history.entries()) {
-    if (type === "invoke") begins.set(process, at);
+    if (type === "invoke") invocations.set(process, at);
     if (type === "invoke" && f === "add") addedAt.set(value, at);
     if (type === "ok" && f === "add" && !known.has(value)) known.set(value, at);
     if (type === "ok" && f === "read") {
-      reads.push({ from: begins.get(process)!, to: at, values: value as Json[] });
-      for (const one of value as Json[])
-        if (addedAt.has(one) && !known.has(one)) known.set(one, at);
+      reads.push({ from: invocations.get(process)!, to: at, values: value as Json[] });
+      for (const item of value as Json[])
+        if (addedAt.has(item) && !known.has(item)) known.set(item, at);
     }
   }
   const stable: Json[] = [];
   const lost: Json[] = [];
-  for (const [value, begunAt] of addedAt) {
-    const those = reads.filter(({ to }) => to > begunAt);
+  for (const [value, invokedAt] of addedAt) {
+    const eligible = reads.filter(({ to }) => to > invokedAt);
     const last = (present: boolean) =>
       Math.max(
         -1,
-        ...those.filter((one) => one.values.includes(value) === present).map(({ from }) => from),
+        ...eligible
+          .filter((item) => item.values.includes(value) === present)
+          .map(({ from }) => from),
       );
     if (last(true) > last(false)) stable.push(value);
     else if (last(false) > Math.max(last(true), known.get(value) ?? Infinity)) lost.push(value);
@@ -278,8 +282,8 @@ function byDefinition(history: readonly HistoryEvent[]): { stable: Json[]; lost:
   return { stable, lost };
 }
 
-/** Histories of test/oracle in which strict finds each rule broken. */
-const RULES_BROKEN = {
+/** Number of recorded histories with each kind of strict violation. */
+const EXPECTED_VIOLATIONS = {
   duplicated: 12,
   "failed-yet-read": 17,
   forgotten: 12,
@@ -287,8 +291,8 @@ const RULES_BROKEN = {
   phantom: 21,
 };
 
-/** And those whose verdict it turns, by what was wrong with the system. */
-const VERDICTS_TURNED = {
+/** Number of verdicts that strict mode changes, by the bug that produced the history. */
+const CHANGED_VERDICTS = {
   "dup: true to false": 9,
   "flaky: true to false": 7,
   "forget: true to false": 1,

@@ -1,9 +1,13 @@
-/** @module */
+/**
+ * Tests the stats checker.
+ *
+ * @module
+ */
 import { expect, test } from "vitest";
 import { stats } from "../../../../coordinator/workbench/checkers/stats.ts";
 import { done } from "./oracle.ts";
 
-test("counts completions of each kind, in the order of the names", () => {
+test("counts completions per operation, sorted by name", () => {
   const history = [
     ...done(0, "write", 1),
     ...done(0, "read", null, 1),
@@ -23,13 +27,13 @@ test("counts completions of each kind, in the order of the names", () => {
   });
 });
 
-test("a kind that never succeeds is not valid, unless it need not succeed", () => {
+test("is invalid if a non-exempt operation never succeeds", () => {
   const history = [...done(0, "read", null), ...done(0, "crash", null, null, "info")];
   expect(stats(history).valid).toBe(false);
   const { valid, byF } = stats(history, ["crash"]);
   expect([valid, byF.get("crash")!.valid]).toEqual([true, false]);
 });
 
-test("nothing asked is nothing wrong", () => {
+test("accepts an empty history", () => {
   expect(stats([])).toMatchObject({ count: 0, valid: true });
 });

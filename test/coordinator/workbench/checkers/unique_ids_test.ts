@@ -1,5 +1,5 @@
 /**
- * Unique ids, and what makes JSON values equal.
+ * Tests the unique ID checker and JSON value comparison.
  *
  * @module
  */
@@ -10,7 +10,7 @@ import { compareJson, identityOf } from "../../../../coordinator/workbench/check
 import { uniqueIds } from "../../../../coordinator/workbench/checkers/unique_ids.ts";
 import { casesOf, done } from "./oracle.ts";
 
-interface Original {
+interface ReferenceResult {
   readonly "valid?": boolean;
   readonly "attempted-count": number;
   readonly "acknowledged-count": number;
@@ -21,43 +21,45 @@ interface Original {
 
 const generated = (id: Json) => done(0, "generate", null, id);
 
-test("judges all recorded histories as the original does, in both modes", () => {
-  const cases = casesOf<Original>("unique_ids");
+test("matches Jepsen's results on all recorded histories in both modes", () => {
+  const cases = casesOf<ReferenceResult>("unique_ids");
   expect(cases).toHaveLength(50);
   for (const { results, history } of cases) {
-    const ours = uniqueIds(history, "compat");
+    const actual = uniqueIds(history, "compat");
     expect({
-      "valid?": ours.valid,
-      "attempted-count": ours.attemptedCount,
-      "acknowledged-count": ours.acknowledgedCount,
-      "duplicated-count": ours.duplicatedCount,
-      duplicated: Object.fromEntries(ours.duplicated.map(({ id, count }) => [named(id), count])),
-      range: ours.range,
+      "valid?": actual.valid,
+      "attempted-count": actual.attemptedCount,
+      "acknowledged-count": actual.acknowledgedCount,
+      "duplicated-count": actual.duplicatedCount,
+      duplicated: Object.fromEntries(
+        actual.duplicated.map(({ id, count }) => [formatId(id), count]),
+      ),
+      range: actual.range,
     }).toEqual(results);
-    expect(uniqueIds(history, "strict")).toEqual(ours);
+    expect(uniqueIds(history, "strict")).toEqual(actual);
   }
 });
 
-test("finds an id that was given twice, by whatever order its keys have, and says where", () => {
+test("locates duplicate IDs regardless of object key order", () => {
   const history = [{ a: 1, b: [2] }, "7", 7, { b: [2], a: 1 }].flatMap(generated);
   const { valid, duplicated } = uniqueIds(history, "compat");
   expect(valid).toBe(false);
   expect(duplicated).toEqual([{ id: { a: 1, b: [2] }, count: 2, operations: [1, 7] }]);
 });
 
-test("does not count what was not acknowledged", () => {
+test("ignores IDs from unacknowledged operations", () => {
   const history = [...generated(1), ...done(0, "generate", null, 1, "info")];
   const { valid, attemptedCount, acknowledgedCount } = uniqueIds(history, "strict");
   expect([valid, attemptedCount, acknowledgedCount]).toEqual([true, 2, 1]);
 });
 
-test("without any id compat sees no fault, and strict does not know", () => {
+test("a history without IDs is valid in compat mode and unknown in strict mode", () => {
   const history = done(0, "generate", null, null, "info");
   expect(uniqueIds(history, "compat")).toMatchObject({ valid: true, range: undefined });
   expect(uniqueIds(history, "strict").valid).toBe("unknown");
 });
 
-test("names the worst duplicates first", () => {
+test("lists the most frequent duplicates first", () => {
   const history = [1, 2, 2, 2, 1].flatMap(generated);
   const { duplicated } = uniqueIds(history, "compat");
   expect(duplicated.map(({ id, count }) => [id, count])).toEqual([
@@ -66,7 +68,7 @@ test("names the worst duplicates first", () => {
   ]);
 });
 
-test("different ids are valid, whatever they are", () => {
+test("accepts any distinct JSON values as IDs", () => {
   const ids = fc.uniqueArray(fc.jsonValue(), {
     selector: (id) => JSON.stringify(sortedKeys(id as Json)),
   });
@@ -77,7 +79,7 @@ test("different ids are valid, whatever they are", () => {
   );
 });
 
-test("the order of JSON values is total and agrees with identity", () => {
+test("compareJson is a total order consistent with identityOf", () => {
   const json = fc.jsonValue() as fc.Arbitrary<Json>;
   fc.assert(
     fc.property(json, json, json, (a, b, c) => {
@@ -89,8 +91,8 @@ test("the order of JSON values is total and agrees with identity", () => {
   );
 });
 
-/** As Clojure prints it. */
-function named(id: Json): string {
+/** Formats an ID as Clojure prints it. */
+function formatId(id: Json): string {
   if (Array.isArray(id)) return `[${id.join(" ")}]`;
   return typeof id === "string" ? id : JSON.stringify(id);
 }

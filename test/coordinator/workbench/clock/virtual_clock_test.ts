@@ -1,29 +1,27 @@
-/**
- * Goal: virtual time is in order, waits for promises, and ends when the work does.
- */
+/** Tests timer ordering, microtask handling and termination of the virtual clock. */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 import { sleep } from "../../../../coordinator/workbench/clock/clock.ts";
 import { VirtualClock } from "../../../../coordinator/workbench/clock/virtual_clock.ts";
 
-describe("a virtual clock", () => {
-  it("does everything in the order of time, and of asking", async () => {
+describe("VirtualClock", () => {
+  it("fires timers by deadline, breaking ties in insertion order", async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(fc.integer({ min: 0, max: 20 })), async (times) => {
         const clock = new VirtualClock();
         const done: [number, number][] = [];
         for (const [i, ns] of times.entries()) clock.at(ns, () => done.push([clock.nowNs(), i]));
         await clock.run(() => sleep(clock, 21));
-        const wanted = times
+        const expected = times
           .map((ns, i): [number, number] => [ns, i])
           .toSorted(([a, i], [b, j]) => a - b || i - j);
-        expect(done).toEqual(wanted);
+        expect(done).toEqual(expected);
       }),
     );
   });
 
-  it("carries on promises before it moves", async () => {
+  it("drains microtasks before advancing time", async () => {
     const clock = new VirtualClock();
     const seen: string[] = [];
     await clock.run(async () => {
@@ -41,7 +39,7 @@ describe("a virtual clock", () => {
     expect(seen).toEqual(["later at 5", "at 6"]);
   });
 
-  it("does not do what was taken back, nor anything at once", async () => {
+  it("skips canceled timers and never fires synchronously", async () => {
     const clock = new VirtualClock();
     const seen: string[] = [];
     clock.at(1, () => seen.push("never"))();
@@ -51,7 +49,7 @@ describe("a virtual clock", () => {
     expect(seen).toEqual(["soon"]);
   });
 
-  it("does what should have been done before as soon as it can", async () => {
+  it("fires an overdue timer at the current time", async () => {
     const clock = new VirtualClock();
     await clock.run(() => sleep(clock, 10));
     let atNs = -1;
@@ -62,12 +60,12 @@ describe("a virtual clock", () => {
     expect(atNs).toBe(10);
   });
 
-  it("says when nothing can happen any more", async () => {
+  it("reports a deadlock when work is pending but no timers remain", async () => {
     const clock = new VirtualClock();
-    await expect(clock.run(() => new Promise(() => {}))).rejects.toThrow(/nothing is left/);
+    await expect(clock.run(() => new Promise(() => {}))).rejects.toThrow(/no timers are pending/);
   });
 
-  it("hands on what the work throws", async () => {
+  it("propagates errors from the work function", async () => {
     const clock = new VirtualClock();
     await expect(clock.run(() => Promise.reject(new Error("broken")))).rejects.toThrow("broken");
   });

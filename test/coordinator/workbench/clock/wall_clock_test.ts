@@ -1,7 +1,4 @@
-/**
- * Goal: things happen in order, soon after they are due and never before, without spinning, and many
- * of them do not keep others waiting.
- */
+/** Tests the wall clock's ordering, precision, idle CPU use and fairness to I/O. */
 import { once } from "node:events";
 import { PassThrough } from "node:stream";
 import * as fc from "fast-check";
@@ -13,7 +10,7 @@ import { eventually } from "../../../support/eventually.ts";
 
 let clock: WallClock;
 
-/** How late it is with two hundred actions, the least first. */
+/** Measures how late 200 timers fire. Returns the delays in ascending order. */
 async function latenessNs(): Promise<number[]> {
   const lateNs: number[] = [];
   for (let i = 0; i < 200; i++) {
@@ -24,16 +21,16 @@ async function latenessNs(): Promise<number[]> {
   return lateNs.toSorted((a, b) => a - b);
 }
 
-describe("a wall clock", () => {
+describe("WallClock", () => {
   beforeEach(async () => {
     clock = new WallClock();
-    // Its thread has begun when it has rung once.
+    // Wait for one timer to ensure that the alarm thread has started.
     await sleep(clock, NS_PER_MS);
   });
 
   afterEach(() => clock.stop());
 
-  it("never acts at once, and soon when the time has passed", async () => {
+  it("fires an overdue timer on the next event loop turn, not synchronously", async () => {
     let done = "";
     clock.at(0, () => {
       done = "yes";
@@ -43,7 +40,7 @@ describe("a wall clock", () => {
     expect(done).toBe("yes");
   });
 
-  it("acts in the order of times, and of asking when they are equal", async () => {
+  it("fires timers by deadline, breaking ties in insertion order", async () => {
     const done: number[] = [];
     const dueNs = clock.nowNs() + 5 * NS_PER_MS;
     for (const i of [3, 4, 5]) clock.at(dueNs + 1, () => void done.push(i));
@@ -53,8 +50,8 @@ describe("a wall clock", () => {
     expect(done).toEqual([0, 1, 2, 3, 4, 5]);
   });
 
-  it("is never early, and mostly less than a millisecond late", async () => {
-    // Where a machine has much else to do there are quieter moments.
+  it("never fires early and has a median delay below 1 ms", async () => {
+    // Retry, since a busy machine can delay a single measurement.
     await eventually(async () => {
       const lateNs = await latenessNs();
       expect(lateNs[0]).toBeGreaterThanOrEqual(0);
@@ -62,14 +59,14 @@ describe("a wall clock", () => {
     });
   });
 
-  it("sleeps while nothing is due", async () => {
+  it("does not busy-wait while no timer is due", async () => {
     const before = process.cpuUsage();
     await sleep(clock, 300 * NS_PER_MS);
     const { user, system } = process.cpuUsage(before);
     expect(user + system).toBeLessThan(150_000);
   });
 
-  it("hears of what is due earlier than all before", async () => {
+  it("wakes up earlier when a timer with an earlier deadline is added", async () => {
     const done: string[] = [];
     const cancel = clock.at(clock.nowNs() + 1e6 * NS_PER_MS, () => void done.push("late"));
     clock.at(clock.nowNs() + 5 * NS_PER_MS, () => void done.push("early"));
@@ -78,28 +75,28 @@ describe("a wall clock", () => {
     expect(done).toEqual(["early"]);
   });
 
-  it("lets others have their turn while much is due", async () => {
+  it("does not starve I/O when many timers are due", async () => {
     let done = 0;
     for (let i = 0; i < 50_000; i++) clock.at(0, () => void (done += 1));
     const stream = new PassThrough();
-    const heard = once(stream, "data").then(() => done);
+    const firedBeforeIo = once(stream, "data").then(() => done);
     setImmediate(() => stream.write("x"));
-    expect(await heard).toBeLessThan(10_000);
+    expect(await firedBeforeIo).toBeLessThan(10_000);
     await eventually(() => done === 50_000);
   });
 
-  it("goes on after an action that asks for the next one", async () => {
+  it("fires timers that are scheduled from a timer callback", async () => {
     let done = 0;
-    const again = (): void => {
+    const reschedule = (): void => {
       done += 1;
-      if (done < 1000) clock.at(0, again);
+      if (done < 1000) clock.at(0, reschedule);
     };
-    clock.at(0, again);
+    clock.at(0, reschedule);
     await eventually(() => done === 1000);
     expect(clock.waiting).toBe(0);
   });
 
-  it("forgets what is taken back, and everything when it is stopped", async () => {
+  it("discards canceled timers, and all timers after stop()", async () => {
     const done: string[] = [];
     const cancel = clock.at(0, () => void done.push("cancelled"));
     clock.at(clock.nowNs() + 5 * NS_PER_MS, () => void done.push("stopped"));
@@ -115,29 +112,29 @@ describe("a wall clock", () => {
   });
 });
 
-describe("an agenda", () => {
-  it("gives what was not taken back, sorted and stable", () => {
+describe("TimerQueue", () => {
+  it("returns uncanceled timers in stable deadline order", () => {
     const entry = fc.record({ dueNs: fc.nat({ max: LATEST_NS }), isCancelled: fc.boolean() });
-    fc.assert(fc.property(fc.array(entry), givesInOrder));
+    fc.assert(fc.property(fc.array(entry), assertStableOrder));
   });
 });
 
 const LATEST_NS = 20;
 
-function givesInOrder(entries: { dueNs: number; isCancelled: boolean }[]): void {
-  const agenda = new TimerQueue();
+function assertStableOrder(entries: { dueNs: number; isCancelled: boolean }[]): void {
+  const queue = new TimerQueue();
   const done: number[] = [];
-  const cancels = entries.map(({ dueNs }, i) => agenda.add(dueNs, () => void done.push(i)));
+  const cancels = entries.map(({ dueNs }, i) => queue.add(dueNs, () => void done.push(i)));
   for (const [i, { isCancelled }] of entries.entries()) if (isCancelled) cancels[i]!();
-  const kept = entries.map((each, i) => ({ ...each, i })).filter((each) => !each.isCancelled);
-  expect(agenda.size).toBe(kept.length);
-  expect(agenda.nextNs).toBe(Math.min(Infinity, ...kept.map(({ dueNs }) => dueNs)));
+  const active = entries.map((each, i) => ({ ...each, i })).filter((each) => !each.isCancelled);
+  expect(queue.size).toBe(active.length);
+  expect(queue.nextNs).toBe(Math.min(Infinity, ...active.map(({ dueNs }) => dueNs)));
   for (let nowNs = 0; nowNs <= LATEST_NS; nowNs++) {
-    for (let action = agenda.take(nowNs); action !== undefined; action = agenda.take(nowNs)) {
+    for (let action = queue.take(nowNs); action !== undefined; action = queue.take(nowNs)) {
       action();
     }
-    if (agenda.nextNs <= nowNs) throw new Error(`something due at ${nowNs} was not given`);
+    if (queue.nextNs <= nowNs) throw new Error(`a timer due at ${nowNs} was not returned`);
   }
-  expect(done).toEqual(kept.sort((a, b) => a.dueNs - b.dueNs).map(({ i }) => i));
-  expect(agenda.size).toBe(0);
+  expect(done).toEqual(active.sort((a, b) => a.dueNs - b.dueNs).map(({ i }) => i));
+  expect(queue.size).toBe(0);
 }

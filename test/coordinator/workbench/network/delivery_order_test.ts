@@ -1,10 +1,10 @@
 /**
- * Goal: with `exact` a message arrives when it is due; with `maelstrom` it waits behind what its
- * receiver has taken up, and what that does to operations is what the original has recorded.
+ * Tests on-time delivery (`exact`) and head-of-line blocking (`maelstrom`), comparing the resulting
+ * latencies with Maelstrom's recordings.
  */
 import { describe, expect, it } from "vitest";
 
-import { Arrivals } from "../../../../coordinator/workbench/network/delivery_order.ts";
+import { DeliveryScheduler } from "../../../../coordinator/workbench/network/delivery_order.ts";
 import { NS_PER_MS, sleep } from "../../../../coordinator/workbench/clock/clock.ts";
 import {
   DEFAULT_PLAN,
@@ -16,21 +16,21 @@ import { VirtualClock } from "../../../../coordinator/workbench/clock/virtual_cl
 import type { Node } from "../../../../robots/node/node.ts";
 
 interface Sent {
-  readonly what: string;
+  readonly label: string;
   readonly sentMs: number;
   readonly dueMs: number;
   readonly to?: string;
 }
 
-/** What arrived, with its time in ms, in the order in which it did. */
+/** Returns each message's label and arrival time in ms, in arrival order. */
 async function arrivalsOf(delivery: Delivery, ...all: readonly Sent[]): Promise<string[]> {
   const clock = new VirtualClock();
-  const arrivals = new Arrivals(clock, delivery);
+  const arrivals = new DeliveryScheduler(clock, delivery);
   const arrived: string[] = [];
-  for (const { what, sentMs, dueMs, to = "n0" } of all) {
+  for (const { label, sentMs, dueMs, to = "n0" } of all) {
     clock.at(sentMs * NS_PER_MS, () =>
-      arrivals.expect(to, dueMs * NS_PER_MS, () =>
-        arrived.push(`${what} ${clock.nowNs() / NS_PER_MS}`),
+      arrivals.schedule(to, dueMs * NS_PER_MS, () =>
+        arrived.push(`${label} ${clock.nowNs() / NS_PER_MS}`),
       ),
     );
   }
@@ -38,32 +38,32 @@ async function arrivalsOf(delivery: Delivery, ...all: readonly Sent[]): Promise<
   return arrived;
 }
 
-const SLOW: Sent = { what: "slow", sentMs: 0, dueMs: 100 };
-const CLIENT: Sent = { what: "client", sentMs: 10, dueMs: 10 };
+const SLOW: Sent = { label: "slow", sentMs: 0, dueMs: 100 };
+const CLIENT: Sent = { label: "client", sentMs: 10, dueMs: 10 };
 
-describe("exact", () => {
-  it("lets everything arrive when it is due", async () => {
+describe("exact delivery", () => {
+  it("delivers every message when it is due", async () => {
     expect(await arrivalsOf("exact", SLOW, CLIENT)).toEqual(["client 10", "slow 100"]);
   });
 });
 
-describe("maelstrom", () => {
-  it("holds up what comes while a message is under way, and lets it arrive right after", async () => {
+describe("maelstrom delivery", () => {
+  it("queues new messages behind an in-flight message", async () => {
     expect(await arrivalsOf("maelstrom", SLOW, CLIENT)).toEqual(["slow 100", "client 100"]);
   });
 
-  it("lets a message through when nothing is under way any more", async () => {
-    const later = { ...CLIENT, what: "later", sentMs: 110, dueMs: 110 };
+  it("delivers immediately when no message is in flight", async () => {
+    const later = { ...CLIENT, label: "later", sentMs: 110, dueMs: 110 };
     expect(await arrivalsOf("maelstrom", SLOW, later)).toEqual(["slow 100", "later 110"]);
   });
 
-  it("takes up next what is due first of those that wait, and keeps their order else", async () => {
+  it("delivers queued messages by deadline, breaking ties in send order", async () => {
     const waiting = [
-      { what: "third", sentMs: 1, dueMs: 300 },
-      { what: "second", sentMs: 2, dueMs: 200 },
+      { label: "third", sentMs: 1, dueMs: 300 },
+      { label: "second", sentMs: 2, dueMs: 200 },
       CLIENT,
-      { ...CLIENT, what: "other client", sentMs: 10 },
-      { what: "held", sentMs: 150, dueMs: 150 },
+      { ...CLIENT, label: "other client", sentMs: 10 },
+      { label: "held", sentMs: 150, dueMs: 150 },
     ];
     expect(await arrivalsOf("maelstrom", SLOW, ...waiting)).toEqual([
       "slow 100",
@@ -75,20 +75,20 @@ describe("maelstrom", () => {
     ]);
   });
 
-  it("keeps receivers apart", async () => {
+  it("does not block messages to other receivers", async () => {
     const elsewhere = { ...CLIENT, to: "n1" };
     expect(await arrivalsOf("maelstrom", SLOW, elsewhere)).toEqual(["client 10", "slow 100"]);
   });
 });
 
-/** Tells its neighbours at once what is new to it, and answers at once. */
+/** Floods new messages to its neighbors and responds without waiting. */
 function flood(node: Node): void {
   const seen = new Set<unknown>();
   let neighbors: readonly string[] = [];
   const learn = (message: unknown, from: string): void => {
     if (seen.has(message)) return;
     seen.add(message);
-    for (const to of neighbors) if (to !== from) node.send(to, { type: "news", message });
+    for (const to of neighbors) if (to !== from) node.send(to, { type: "gossip", message });
   };
   node.on<{ topology: Record<string, string[]> }>("topology", ({ body }) => {
     neighbors = body.topology[node.id] ?? [];
@@ -99,10 +99,10 @@ function flood(node: Node): void {
     learn(body.message, src);
     return { type: "broadcast_ok" };
   });
-  node.on<{ message: unknown }>("news", ({ src, body }) => learn(body.message, src));
+  node.on<{ message: unknown }>("gossip", ({ src, body }) => learn(body.message, src));
 }
 
-describe("a flood on a tree, 25 nodes, rate 100, latency 100 ms", () => {
+describe("flooding on a 25-node tree at rate 100 with 100 ms latency", () => {
   const plan: TestPlan = {
     ...DEFAULT_PLAN,
     workload: "broadcast",
@@ -119,11 +119,11 @@ describe("a flood on a tree, 25 nodes, rate 100, latency 100 ms", () => {
     return outcome.latencies.find(({ f, type }) => f === "read" && type === "ok")!.quantilesMs;
   };
 
-  it("is answered at once when deliveries are exact", async () => {
+  it("has zero read latency with exact delivery", async () => {
     expect((await readLatencies("exact"))["1"]).toBeLessThan(0.001);
   });
 
-  it("keeps clients waiting as long as the original does: it recorded 26, 98 and 104 ms", async () => {
+  it("matches Maelstrom's read latencies (median 26, p99 98, max 104 ms)", async () => {
     const { "0.5": median, "0.99": p99, "1": max } = await readLatencies("maelstrom");
     expect(median).toBeGreaterThan(16);
     expect(median).toBeLessThan(36);

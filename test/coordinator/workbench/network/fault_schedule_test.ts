@@ -1,10 +1,11 @@
-/**
- * Goal: faults come and go as often as was asked for, in shapes that are what their names say.
- */
+/** Tests the timing of nemesis faults and the shapes of partitions. */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
-import { type Cut, drawCuts } from "../../../../coordinator/workbench/network/cuts.ts";
+import {
+  type BlockedLink,
+  randomPartition,
+} from "../../../../coordinator/workbench/network/partitions.ts";
 import { nemesisSchedule } from "../../../../coordinator/workbench/network/fault_schedule.ts";
 import {
   DEFAULT_PLAN,
@@ -20,12 +21,12 @@ function scheduleOf(faults: readonly NemesisKind[], seed = "1", timeLimitMs = 60
   return nemesisSchedule({ ...DEFAULT_PLAN, nodes: NODES, nemesis, seed, timeLimitMs });
 }
 
-describe("a schedule", () => {
-  it("is empty without faults", () => {
+describe("nemesisSchedule", () => {
+  it("is empty when no faults are requested", () => {
     expect(scheduleOf([])).toEqual([]);
   });
 
-  it.each(FAULT_KINDS)("alternates %s and its end, on average an interval apart", (fault) => {
+  it.each(FAULT_KINDS)("alternates %s and recovery at the configured mean interval", (fault) => {
     const faultEvents = scheduleOf([fault]);
     const names = new Set(faultEvents.map(({ f }) => f));
     expect(names.size).toBe(2);
@@ -38,12 +39,12 @@ describe("a schedule", () => {
     expect(faultEvents.at(-1)!.atNs).toBeLessThan(600_000e6);
   });
 
-  it("cuts at once, as Maelstrom's does, and kills and pauses later", () => {
+  it("starts partitions immediately but delays kills and pauses", () => {
     const begins = FAULT_KINDS.map((fault) => scheduleOf([fault])[0]!.atNs > 0);
     expect(begins).toEqual([false, false, true, true]);
   });
 
-  it("cuts as often as Maelstrom did: three times in 20 s at an interval of 4 s", () => {
+  it("matches Maelstrom's rate of about three partitions in 20 s at a 4 s interval", () => {
     const nemesis = { faults: ["partition" as const], intervalMs: 4000 };
     const cuts = Array.from({ length: 1000 }, (_, seed) => {
       const plan = { ...DEFAULT_PLAN, nemesis, seed: String(seed), timeLimitMs: 20_000 };
@@ -54,7 +55,7 @@ describe("a schedule", () => {
     expect(mean).toBeLessThan(3.5);
   });
 
-  it("depends on the seed, and each kind on its own", () => {
+  it("derives an independent schedule for each fault type from the seed", () => {
     expect(scheduleOf(["partition"])).toEqual(scheduleOf(["partition"]));
     expect(scheduleOf(["partition"])).not.toEqual(scheduleOf(["partition"], "2"));
     const together = scheduleOf(["partition", "kill"]);
@@ -63,7 +64,7 @@ describe("a schedule", () => {
     );
   });
 
-  it("restarts those that it killed, never more than half at once", () => {
+  it("kills at most half of the nodes and restarts the same ones", () => {
     const faultEvents = scheduleOf(["kill"]);
     for (let i = 0; i + 1 < faultEvents.length; i += 2) {
       expect(faultEvents[i + 1]!.nodes).toEqual(faultEvents[i]!.nodes);
@@ -72,15 +73,18 @@ describe("a schedule", () => {
     }
   });
 
-  it("kills the only node, too", () => {
+  it("kills the node of a single-node cluster", () => {
     const nemesis = { faults: ["kill" as const], intervalMs: 1000 };
     const [first] = nemesisSchedule({ ...DEFAULT_PLAN, nodes: ["n0"], nemesis });
     expect(first?.nodes).toEqual(["n0"]);
   });
 });
 
-/** Whom each node hears. */
-function hearing(nodes: readonly string[], cuts: readonly Cut[]): Map<string, string[]> {
+/** Maps each node to the senders that can reach it. */
+function reachableSenders(
+  nodes: readonly string[],
+  cuts: readonly BlockedLink[],
+): Map<string, string[]> {
   return new Map(
     nodes.map((receiver) => [
       receiver,
@@ -89,16 +93,16 @@ function hearing(nodes: readonly string[], cuts: readonly Cut[]): Map<string, st
   );
 }
 
-describe("cuts", () => {
-  const drawn = fc.record({ count: fc.integer({ min: 2, max: 12 }), seed: fc.string() });
+describe("randomPartition", () => {
+  const clusters = fc.record({ count: fc.integer({ min: 2, max: 12 }), seed: fc.string() });
 
-  it("of a partition go both ways", () => {
+  it("blocks links in both directions for a two-way partition", () => {
     fc.assert(
-      fc.property(drawn, ({ count, seed }) => {
+      fc.property(clusters, ({ count, seed }) => {
         const nodes = Array.from({ length: count }, (_, i) => `n${i}`);
-        const { cuts, what } = drawCuts(nodes, false, seededRandom(seed));
+        const { cuts, what } = randomPartition(nodes, false, seededRandom(seed));
         expect(cuts.length).toBeGreaterThan(0);
-        // In a ring of three each hears only the next one.
+        // A three-node ring is asymmetric: each node receives only from the next.
         if (count === 3 && what.startsWith("majorities-ring")) return;
         const names = new Set(cuts.map((cut) => cut.join()));
         expect(cuts.every(([from, to]) => names.has([to, from].join()))).toBe(true);
@@ -106,11 +110,11 @@ describe("cuts", () => {
     );
   });
 
-  it("that are one-way go one way only", () => {
+  it("blocks links in one direction for a one-way partition", () => {
     fc.assert(
-      fc.property(drawn, ({ count, seed }) => {
+      fc.property(clusters, ({ count, seed }) => {
         const nodes = Array.from({ length: count }, (_, i) => `n${i}`);
-        const { cuts, what } = drawCuts(nodes, true, seededRandom(seed));
+        const { cuts, what } = randomPartition(nodes, true, seededRandom(seed));
         expect(cuts.length).toBeGreaterThan(0);
         const names = new Set(cuts.map((cut) => cut.join()));
         expect(cuts.some(([from, to]) => names.has([to, from].join()))).toBe(false);
@@ -119,7 +123,8 @@ describe("cuts", () => {
     );
   });
 
-  // With seven or eleven each can hear a majority or one more, but not all the fewest: links have two ends.
+  // With 7 or 11 nodes, symmetric links cannot give every node a bare majority, so each sees one
+  // extra node.
   it.each([
     [3, 2],
     [4, 3],
@@ -129,23 +134,23 @@ describe("cuts", () => {
     [8, 5],
     [10, 6],
     [25, 13],
-  ])("in a majorities ring of %i let each hear %i, and nobody the same", (count, heardBy) => {
+  ])("gives each node in a ring of %i a distinct majority of %i", (count, majoritySize) => {
     const nodes = Array.from({ length: count }, (_, i) => `n${i}`);
     const rings = Array.from({ length: 50 }, (_, seed) =>
-      drawCuts(nodes, false, seededRandom(String(seed))),
+      randomPartition(nodes, false, seededRandom(String(seed))),
     ).filter(({ what }) => what.startsWith("majorities-ring"));
     expect(rings.length).toBeGreaterThan(0);
     for (const { cuts } of rings) {
-      const heard = [...hearing(nodes, cuts).values()];
-      expect(heard.map(({ length }) => length)).toEqual(nodes.map(() => heardBy));
-      expect(new Set(heard.map(String)).size).toBe(count);
+      const majorities = [...reachableSenders(nodes, cuts).values()];
+      expect(majorities.map(({ length }) => length)).toEqual(nodes.map(() => majoritySize));
+      expect(new Set(majorities.map(String)).size).toBe(count);
     }
   });
 
-  it("draw every shape", () => {
+  it("generates every partition shape", () => {
     const shapes = new Set(
       Array.from({ length: 200 }, (_, seed) =>
-        drawCuts(NODES, false, seededRandom(String(seed))).what.replace(/:.*/, ""),
+        randomPartition(NODES, false, seededRandom(String(seed))).what.replace(/:.*/, ""),
       ),
     );
     expect([...shapes].toSorted()).toEqual(["halves", "isolate", "majorities-ring", "third"]);

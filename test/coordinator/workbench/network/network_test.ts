@@ -1,5 +1,6 @@
 /**
- * Goal: what becomes of a message depends on the seed, its link and its number there, and on nothing else.
+ * Tests that a message's outcome depends only on the seed, its link and its sequence number on that
+ * link.
  */
 import { describe, expect, it } from "vitest";
 
@@ -18,8 +19,8 @@ const KINDS: Record<string, EnvelopeKind> = {
   c0: "client",
 };
 
-/** A network of nodes, a service and a client, and everything that it did. */
-function world(changes: Partial<TestPlan> = {}) {
+/** Creates a network with three nodes, a service and a client, and records its events. */
+function createNetwork(changes: Partial<TestPlan> = {}) {
   const clock = new VirtualClock();
   const events: string[] = [];
   const arrivals: { dest: string; id: number; atMs: number }[] = [];
@@ -46,8 +47,8 @@ function world(changes: Partial<TestPlan> = {}) {
 }
 
 describe("latency", () => {
-  it("lies between nodes and between nodes and services, and not before clients", async () => {
-    const { send, settle, arrivals } = world({
+  it("delays node and service messages but not client messages", async () => {
+    const { send, settle, arrivals } = createNetwork({
       latency: { meanMs: 100, distribution: "constant" },
     });
     send("n0", "n1");
@@ -60,8 +61,8 @@ describe("latency", () => {
     expect(at).toEqual({ 0: 100, 1: 100, 2: 100, 3: 0, 4: 0 });
   });
 
-  it("is that of the node that wrote a message, whatever name it gave", async () => {
-    const { send, settle, arrivals } = world({
+  it("delays a node's message even if src names a client", async () => {
+    const { send, settle, arrivals } = createNetwork({
       latency: { meanMs: 100, distribution: "constant" },
     });
     send("c0", "n1", "n0");
@@ -72,23 +73,23 @@ describe("latency", () => {
   it.each([
     ["uniform", 200],
     ["exponential", 2000],
-  ] as const)("%s has the mean that was asked for", async (distribution, mostMs) => {
-    const { send, settle, arrivals } = world({ latency: { meanMs: 100, distribution } });
+  ] as const)("%s latency has the configured mean", async (distribution, maxMs) => {
+    const { send, settle, arrivals } = createNetwork({ latency: { meanMs: 100, distribution } });
     for (let i = 0; i < 4000; i++) send("n0", "n1");
     await settle();
     const times = arrivals.map(({ atMs }) => atMs);
     expect(times.reduce((sum, ms) => sum + ms, 0) / times.length).toBeGreaterThan(95);
     expect(times.reduce((sum, ms) => sum + ms, 0) / times.length).toBeLessThan(105);
-    expect(Math.max(...times)).toBeLessThanOrEqual(mostMs);
+    expect(Math.max(...times)).toBeLessThanOrEqual(maxMs);
     expect(Math.min(...times)).toBeLessThan(5);
   });
 });
 
-describe("delivery as in Maelstrom", () => {
+describe("maelstrom delivery", () => {
   const latency = { meanMs: 100, distribution: "constant" } as const;
 
-  it("makes a client wait for what is under way to its node", async () => {
-    const { send, settle, arrivals } = world({ latency, delivery: "maelstrom" });
+  it("queues a client request behind a message in flight to the same node", async () => {
+    const { send, settle, arrivals } = createNetwork({ latency, delivery: "maelstrom" });
     send("n0", "n1");
     send("c0", "n1");
     send("c0", "n2");
@@ -97,8 +98,8 @@ describe("delivery as in Maelstrom", () => {
     expect(at).toEqual({ 0: 100, 1: 100, 2: 0 });
   });
 
-  it("makes nobody wait for a copy, which Maelstrom does not know", async () => {
-    const { clock, send, settle, arrivals } = world({
+  it("does not queue messages behind a duplicate", async () => {
+    const { clock, send, settle, arrivals } = createNetwork({
       latency,
       delivery: "maelstrom",
       faults: badLinks(0, 1),
@@ -111,29 +112,29 @@ describe("delivery as in Maelstrom", () => {
   });
 });
 
-/** Which of these messages got lost. */
-function fates(events: readonly string[], ids: readonly number[]): boolean[] {
+/** Returns whether each of the given messages was dropped. */
+function wereDropped(events: readonly string[], ids: readonly number[]): boolean[] {
   return ids.map((id) => events.includes(`lost ${id}: loss`));
 }
 
 describe("loss and duplication", () => {
   const faults = { faults: badLinks(0.25, 0.1) };
 
-  it("strike the asked share of messages between nodes", async () => {
-    const { send, settle, events } = world(faults);
+  it("drops and duplicates the configured fractions of node-to-node messages", async () => {
+    const { send, settle, events } = createNetwork(faults);
     for (let i = 0; i < 4000; i++) send("n0", "n1");
     await settle();
     const lost = events.filter((event) => event.startsWith("lost")).length;
-    const doubled = events.filter((event) => event.startsWith("duplicated")).length;
+    const duplicated = events.filter((event) => event.startsWith("duplicated")).length;
     expect(lost / 4000).toBeCloseTo(0.25, 1);
-    expect(doubled / (4000 - lost)).toBeCloseTo(0.1, 1);
+    expect(duplicated / (4000 - lost)).toBeCloseTo(0.1, 1);
     expect(events.filter((event) => event.startsWith("received"))).toHaveLength(
-      4000 - lost + doubled,
+      4000 - lost + duplicated,
     );
   });
 
-  it("spare clients and services", async () => {
-    const { send, settle, events } = world({ faults: badLinks(1, 1) });
+  it("never drops or duplicates client and service messages", async () => {
+    const { send, settle, events } = createNetwork({ faults: badLinks(1, 1) });
     send("c0", "n0");
     send("n0", "c0");
     send("n0", "lin-kv");
@@ -143,34 +144,34 @@ describe("loss and duplication", () => {
     expect(events).toHaveLength(8);
   });
 
-  it("are the same for the n-th message of a link, whatever others send", async () => {
-    const alone = world(faults);
+  it("drops the same messages on a link regardless of other traffic", async () => {
+    const alone = createNetwork(faults);
     for (let i = 0; i < 50; i++) alone.send("n0", "n1");
     await alone.settle();
-    const among = world(faults);
+    const busy = createNetwork(faults);
     const ofLink: number[] = [];
     for (let i = 0; i < 50; i++) {
-      among.send("n2", "n1");
+      busy.send("n2", "n1");
       ofLink.push(2 * i + 1);
-      among.send("n0", "n1");
+      busy.send("n0", "n1");
     }
-    await among.settle();
+    await busy.settle();
     const numbers = Array.from({ length: 50 }, (_, i) => i);
-    expect(fates(among.events, ofLink)).toEqual(fates(alone.events, numbers));
-    expect(fates(alone.events, numbers)).toContain(true);
+    expect(wereDropped(busy.events, ofLink)).toEqual(wereDropped(alone.events, numbers));
+    expect(wereDropped(alone.events, numbers)).toContain(true);
   });
 });
 
-describe("cuts", () => {
-  it("drop when the message would arrive, and in one direction only", async () => {
-    const { clock, network, send, settle, events, arrivals } = world({
+describe("partitions", () => {
+  it("drops messages at delivery time, only in the blocked direction", async () => {
+    const { clock, network, send, settle, events, arrivals } = createNetwork({
       latency: { meanMs: 100, distribution: "constant" },
     });
     send("n0", "n1");
     send("n1", "n0");
-    clock.at(50 * NS_PER_MS, () => network.cut([["n0", "n1"]]));
+    clock.at(50 * NS_PER_MS, () => network.partition([["n0", "n1"]]));
     clock.at(150 * NS_PER_MS, () => send("n0", "n1"));
-    clock.at(160 * NS_PER_MS, () => network.cut([]));
+    clock.at(160 * NS_PER_MS, () => network.partition([]));
     await settle();
     expect(events).toContain("lost 0: cut");
     expect(arrivals.map(({ id, dest }) => [id, dest])).toEqual([
@@ -179,9 +180,9 @@ describe("cuts", () => {
     ]);
   });
 
-  it("strike what a node writes in the name of a client", async () => {
-    const { send, settle, network, events } = world();
-    network.cut([["n0", "n1"]]);
+  it("drops a node's message even if src names a client", async () => {
+    const { send, settle, network, events } = createNetwork();
+    network.partition([["n0", "n1"]]);
     send("c0", "n1", "n0");
     send("c0", "n1");
     await settle();
@@ -189,9 +190,9 @@ describe("cuts", () => {
     expect(events).toContain("received 1");
   });
 
-  it("never strike clients and services, as the nemesis does not name them", async () => {
-    const { network, send, settle, arrivals } = world();
-    network.cut([
+  it("still delivers client and service messages during a partition", async () => {
+    const { network, send, settle, arrivals } = createNetwork();
+    network.partition([
       ["n0", "n1"],
       ["n1", "n0"],
     ]);
@@ -203,8 +204,8 @@ describe("cuts", () => {
 });
 
 describe("receivers", () => {
-  it("that are down lose what arrives meanwhile", async () => {
-    const { network, send, settle, events, arrivals } = world();
+  it("drops messages that arrive while the receiver is down", async () => {
+    const { network, send, settle, events, arrivals } = createNetwork();
     network.setDown("n1", true);
     send("n0", "n1");
     await settle();
@@ -215,8 +216,8 @@ describe("receivers", () => {
     expect(arrivals.map(({ id }) => id)).toEqual([1]);
   });
 
-  it("that do not exist are said so to the sender", () => {
-    const { send, events } = world();
+  it("returns false when sending to an unknown receiver", () => {
+    const { send, events } = createNetwork();
     expect(send("n0", "n9")).toBe(false);
     expect(send("n0", "n1")).toBe(true);
     expect(events).toContain("lost 0: gone");

@@ -1,6 +1,6 @@
 /**
- * Goal: a node hears its name before it hears of others, however slowly it starts, and nothing is lost
- * by that.
+ * Tests that a node receives `init` before any peer message, and that earlier messages are buffered
+ * rather than dropped.
  */
 import { describe, expect, it } from "vitest";
 
@@ -21,19 +21,19 @@ const PLAN = {
   latency: { ...DEFAULT_PLAN.latency, meanMs: 0 },
 };
 
-/** Two nodes that do as the test says. */
+/** Two fake nodes controlled by the test. */
 class Pair {
   readonly clock = new VirtualClock();
   readonly network = new Network({ clock: this.clock, plan: PLAN, journal: new NetTally() });
-  readonly heard: Record<string, Envelope[]> = { n0: [], n1: [] };
-  readonly generations: NodeSupervisor;
+  readonly received: Record<string, Envelope[]> = { n0: [], n1: [] };
+  readonly supervisor: NodeSupervisor;
   readonly crashes: string[] = [];
-  unfinished = "";
+  partialLine = "";
   #clients = 0;
   #events: HostEvents | undefined;
 
   constructor() {
-    this.generations = new NodeSupervisor({
+    this.supervisor = new NodeSupervisor({
       plan: PLAN,
       clock: this.clock,
       network: this.network,
@@ -41,10 +41,10 @@ class Pair {
         this.#events = events;
         return {
           start: () => {},
-          deliver: (node, envelope) => void this.heard[node]!.push(envelope),
+          deliver: (node, envelope) => void this.received[node]!.push(envelope),
           kill: () => Promise.resolve(),
-          forget: () => {},
-          unfinished: () => this.unfinished,
+          wipeDisk: () => {},
+          partialLine: () => this.partialLine,
           pause: () => {},
           resume: () => {},
           stop: () => Promise.resolve(),
@@ -53,178 +53,180 @@ class Pair {
       clientName: () => `c${this.#clients++}`,
       wasClient: (name) => name === "c99",
       crashed: ({ how }) => void this.crashes.push(how),
-      tooLate: () => expect.unreachable(),
+      onLateResponse: () => expect.unreachable(),
       badOutput: () => {},
     });
   }
 
   types(node: string): string[] {
-    return this.heard[node]!.map(({ body }) => body.type);
+    return this.received[node]!.map(({ body }) => body.type);
   }
 
-  /** Returns what is wrong with it. */
-  says(src: string, dest: string, type: string, writer = src): string | undefined {
+  /** Sends a message from a node. Returns the error if it is rejected. */
+  send(src: string, dest: string, type: string, writer = src): string | undefined {
     return this.#events!.send({ src, dest, body: { type } }, undefined, writer);
   }
 
-  answersInit(node: string, wrong: object = {}): void {
-    const { src, body } = this.heard[node]!.findLast((envelope) => envelope.body.type === "init")!;
-    const answer = { type: "init_ok", in_reply_to: body.msg_id!, ...wrong };
-    this.#events!.send({ src: node, dest: src, body: answer });
+  respondToInit(node: string, overrides: object = {}): void {
+    const { src, body } = this.received[node]!.findLast(
+      (envelope) => envelope.body.type === "init",
+    )!;
+    const response = { type: "init_ok", in_reply_to: body.msg_id!, ...overrides };
+    this.#events!.send({ src: node, dest: src, body: response });
   }
 
-  /** As those do who send the request back. */
-  answersItself(node: string): void {
-    const { src, dest, body } = this.heard[node]![0]!;
-    const answer = { type: "init_ok", in_reply_to: body.msg_id! };
-    this.#events!.send({ src, dest, body: answer }, undefined, node);
+  /** Responds to `init` without swapping src and dest. */
+  respondToSelf(node: string): void {
+    const { src, dest, body } = this.received[node]![0]!;
+    const response = { type: "init_ok", in_reply_to: body.msg_id! };
+    this.#events!.send({ src, dest, body: response }, undefined, node);
   }
 
-  /** For what is on its way to arrive. */
+  /** Waits for in-flight messages to arrive. */
   arrive(): Promise<void> {
     return new Promise((resolve) => this.clock.at(this.clock.nowNs() + 1, resolve));
   }
 }
 
-function run(story: (pair: Pair) => Promise<void>): Promise<void> {
+function run(scenario: (pair: Pair) => Promise<void>): Promise<void> {
   const pair = new Pair();
-  return pair.clock.run(() => story(pair));
+  return pair.clock.run(() => scenario(pair));
 }
 
-describe("a node that has not spoken", () => {
-  it("hears nothing but its name", () =>
+describe("message buffering before init", () => {
+  it("buffers peer messages until the node responds to init", () =>
     run(async (pair) => {
-      const begun = pair.generations.begin();
+      const started = pair.supervisor.start();
       await pair.arrive();
-      pair.answersInit("n0");
-      for (const type of ["gossip", "more"]) pair.says("n0", "n1", type);
+      pair.respondToInit("n0");
+      for (const type of ["gossip", "more"]) pair.send("n0", "n1", type);
       await pair.arrive();
       expect(pair.types("n1")).toEqual(["init"]);
-      pair.answersInit("n1");
+      pair.respondToInit("n1");
       expect(pair.types("n1")).toEqual(["init", "gossip", "more"]);
-      expect(await begun).toBe(undefined);
+      expect(await started).toBe(undefined);
     }));
 
-  it("hears answers as soon as it asks, though it has not answered init", () =>
+  it("stops buffering once the node sends any message", () =>
     run(async (pair) => {
-      const begun = pair.generations.begin();
+      const started = pair.supervisor.start();
       await pair.arrive();
-      pair.says("n0", "n1", "hello");
-      pair.says("n1", "n0", "hello");
+      pair.send("n0", "n1", "hello");
+      pair.send("n1", "n0", "hello");
       await pair.arrive();
       for (const node of ["n0", "n1"]) expect(pair.types(node)).toEqual(["init", "hello"]);
-      for (const node of ["n0", "n1"]) pair.answersInit(node);
-      expect(await begun).toBe(undefined);
+      for (const node of ["n0", "n1"]) pair.respondToInit(node);
+      expect(await started).toBe(undefined);
     }));
 
-  it("hears nothing again once it was killed and started again", () =>
+  it("buffers peer messages again after a restart", () =>
     run(async (pair) => {
-      const begun = pair.generations.begin();
+      const started = pair.supervisor.start();
       await pair.arrive();
-      for (const node of ["n0", "n1"]) pair.answersInit(node);
-      await begun;
+      for (const node of ["n0", "n1"]) pair.respondToInit(node);
+      await started;
       for (const f of ["kill", "restart"] as const)
-        pair.generations.inject({ atNs: 0, f, what: "", nodes: ["n1"] });
-      pair.says("n0", "n1", "gossip");
+        pair.supervisor.inject({ atNs: 0, f, what: "", nodes: ["n1"] });
+      pair.send("n0", "n1", "gossip");
       await pair.arrive();
       expect(pair.types("n1")).toEqual(["init", "init"]);
-      pair.answersInit("n1");
+      pair.respondToInit("n1");
       expect(pair.types("n1")).toEqual(["init", "init", "gossip"]);
     }));
 
-  it("did not crash when it was killed meanwhile and started again", () =>
+  it("does not report a crash when a node is killed during init", () =>
     run(async (pair) => {
-      const begun = pair.generations.begin();
+      const started = pair.supervisor.start();
       await pair.arrive();
-      for (const node of ["n0", "n1"]) pair.answersInit(node);
-      await begun;
+      for (const node of ["n0", "n1"]) pair.respondToInit(node);
+      await started;
       for (const f of ["kill", "restart", "kill", "restart"] as const) {
-        pair.generations.inject({ atNs: 0, f, what: "", nodes: ["n1"] });
+        pair.supervisor.inject({ atNs: 0, f, what: "", nodes: ["n1"] });
         await pair.arrive();
       }
-      pair.answersInit("n1");
+      pair.respondToInit("n1");
       await pair.arrive();
       expect(pair.crashes).toEqual([]);
     }));
 
-  it("is not kept more than a limit for", () =>
+  it("drops messages beyond the buffer limit", () =>
     run(async (pair) => {
-      const begun = pair.generations.begin();
+      const started = pair.supervisor.start();
       await pair.arrive();
-      pair.answersInit("n0");
-      for (let i = 0; i < EARLY_MESSAGES_MAX + 10; i++) pair.says("n0", "n1", "flood");
+      pair.respondToInit("n0");
+      for (let i = 0; i < EARLY_MESSAGES_MAX + 10; i++) pair.send("n0", "n1", "flood");
       await pair.arrive();
-      pair.answersInit("n1");
-      expect(pair.heard["n1"]!.length).toBe(1 + EARLY_MESSAGES_MAX);
-      await begun;
+      pair.respondToInit("n1");
+      expect(pair.received["n1"]!.length).toBe(1 + EARLY_MESSAGES_MAX);
+      await started;
     }));
 });
 
 describe("init", () => {
-  const answer = "n1 must answer init within 10 s: it";
+  const prefix = "n1 must respond to init within 10 s: the node";
 
-  it("is answered by what names it, whatever came before", () =>
+  it("ignores mismatched responses and accepts the one with the correct in_reply_to", () =>
     run(async (pair) => {
-      const begun = pair.generations.begin();
+      const started = pair.supervisor.start();
       await pair.arrive();
-      pair.answersInit("n0");
-      for (const id of [undefined, 7, "1"]) pair.answersInit("n1", { in_reply_to: id });
+      pair.respondToInit("n0");
+      for (const id of [undefined, 7, "1"]) pair.respondToInit("n1", { in_reply_to: id });
       let isDone = false;
-      void begun.then(() => (isDone = true));
+      void started.then(() => (isDone = true));
       await pair.arrive();
       expect(isDone).toBe(false);
-      pair.answersInit("n1");
-      expect(await begun).toBe(undefined);
+      pair.respondToInit("n1");
+      expect(await started).toBe(undefined);
     }));
 
   it.each([
     [undefined, '{"type":"init_ok"}', "none"],
     [7, '{"type":"init_ok","in_reply_to":7}', "7"],
     ["1", '{"type":"init_ok","in_reply_to":"1"}', '"1"'],
-  ])("that was answered with in_reply_to %j is told so", (id, wrote, got) =>
+  ])("explains a timeout caused by in_reply_to %j", (id, wrote, got) =>
     run(async (pair) => {
-      const begun = pair.generations.begin();
+      const started = pair.supervisor.start();
       await pair.arrive();
-      pair.answersInit("n0");
-      pair.answersInit("n1", { in_reply_to: id });
-      expect(await begun).toBe(
-        `${answer} wrote ${wrote}, but in_reply_to must be 1, the msg_id of the request: got ${got}`,
+      pair.respondToInit("n0");
+      pair.respondToInit("n1", { in_reply_to: id });
+      expect(await started).toBe(
+        `${prefix} wrote ${wrote}, but in_reply_to must be 1 (the request's msg_id), got ${got}`,
       );
     }),
   );
 
-  it("that was answered without turning src and dest round is told so", () =>
+  it("explains a timeout caused by not swapping src and dest", () =>
     run(async (pair) => {
-      const begun = pair.generations.begin();
+      const started = pair.supervisor.start();
       await pair.arrive();
-      pair.answersInit("n0");
-      pair.answersItself("n1");
-      expect(await begun).toMatch(
-        /but src must be n1 and dest c1, not as in the request: got src "c1" and dest "n1"$/,
+      pair.respondToInit("n0");
+      pair.respondToSelf("n1");
+      expect(await started).toMatch(
+        /but src must be n1 and dest must be c1 \(the reverse of the request\), got src "c1" and dest "n1"$/,
       );
     }));
 
-  it("that was answered without the end of the line is told so", () =>
+  it("explains a timeout caused by a missing newline", () =>
     run(async (pair) => {
-      const begun = pair.generations.begin();
+      const started = pair.supervisor.start();
       await pair.arrive();
-      pair.answersInit("n0");
-      pair.unfinished = '{"src":"n1"}';
-      expect(await begun).toBe(
-        `${answer} wrote {"src":"n1"}, but its line must end with a newline: got none`,
+      pair.respondToInit("n0");
+      pair.partialLine = '{"src":"n1"}';
+      expect(await started).toBe(
+        `${prefix} wrote {"src":"n1"}, but the line must end with a newline`,
       );
     }));
 });
 
-it("a node may speak for whoever there is or was, and for nobody else", () =>
+it("accepts a known node or client as src and rejects unknown names", () =>
   run(async (pair) => {
-    const begun = pair.generations.begin();
+    const started = pair.supervisor.start();
     await pair.arrive();
-    for (const node of ["n0", "n1"]) pair.answersInit(node);
-    await begun;
-    for (const src of ["n1", "c99"]) expect(pair.says(src, "n1", "ask", "n0")).toBe(undefined);
-    expect(pair.says("n7", "n1", "ask", "n0")).toBe(
-      'src must be n0 or whoever it forwards for: got "n7"',
+    for (const node of ["n0", "n1"]) pair.respondToInit(node);
+    await started;
+    for (const src of ["n1", "c99"]) expect(pair.send(src, "n1", "ask", "n0")).toBe(undefined);
+    expect(pair.send("n7", "n1", "ask", "n0")).toBe(
+      'src must be n0 or the sender of a forwarded message, got "n7"',
     );
     await pair.arrive();
     expect(pair.types("n1")).toEqual(["init", "ask", "ask"]);

@@ -1,6 +1,4 @@
-/**
- * Goal: no fault hides another, and each is named.
- */
+/** Tests that fault bands are labeled and never overlap. */
 import { array, assert, integer, property, tuple } from "fast-check";
 import { describe, expect, test } from "vitest";
 
@@ -21,10 +19,14 @@ function span(
   return { kind, fromNs: event.atNs, toNs: toS * SECOND, what, nodes, event };
 }
 
-const told = ({ span: { kind }, row, name }: Band): [string, number, string] => [kind, row, name];
+const summarize = ({ span: { kind }, row, name }: Band): [string, number, string] => [
+  kind,
+  row,
+  name,
+];
 
-describe("lanes of faults", () => {
-  test("are one for each kind, so that faults at the same time stand below each other", () => {
+describe("faultLanes", () => {
+  test("assigns a separate lane to each fault kind", () => {
     const { bands, lanes } = faultLanes(
       [
         span("cut", 1, 9, [], "majority: n0 n1 | n2"),
@@ -33,7 +35,7 @@ describe("lanes of faults", () => {
       ],
       END_S,
     );
-    expect(bands.map(told)).toEqual([
+    expect(bands.map(summarize)).toEqual([
       ["cut", 0, "majority"],
       ["kill", 1, "n0"],
       ["pause", 2, "n1"],
@@ -41,7 +43,7 @@ describe("lanes of faults", () => {
     expect(lanes.map(({ kind }) => kind)).toEqual(["cut", "kill", "pause"]);
   });
 
-  test("have one band for nodes that went and came together, and two rows for others", () => {
+  test("merges identical outages into one band and stacks overlapping outages", () => {
     const both = "kill n0, n1";
     const { bands } = faultLanes(
       [
@@ -51,31 +53,31 @@ describe("lanes of faults", () => {
       ],
       END_S,
     );
-    expect(bands.map(told)).toEqual([
+    expect(bands.map(summarize)).toEqual([
       ["kill", 0, "n0 n1"],
       ["kill", 1, "n2"],
     ]);
   });
 
-  test("keep a name apart from the band beside it", () => {
+  test("moves a band to a new row if it would overlap a label", () => {
     const { bands } = faultLanes(
       [span("cut", 1, 1.1, [], "majorities-ring: all"), span("cut", 1.2, 5, [], "one: n0 | n1")],
       END_S,
     );
-    expect(bands.map(told)).toEqual([
+    expect(bands.map(summarize)).toEqual([
       ["cut", 0, "majorities-ring"],
       ["cut", 1, "one"],
     ]);
   });
 
-  test("never draw a band over another, however many there are", () => {
+  test("never overlaps bands for random fault schedules", () => {
     const time = integer({ min: 0, max: END_S });
     const faults = array(tuple(time, time, integer({ min: 0, max: 30 })), {
       maxLength: 60,
     });
     assert(
-      property(faults, (drawn) => {
-        const spans = drawn
+      property(faults, (intervals) => {
+        const spans = intervals
           .map(([a, b, i]) => span("kill", Math.min(a, b), Math.max(a, b), [`n${i}`]))
           .sort((a, b) => a.fromNs - b.fromNs);
         const { bands } = faultLanes(spans, END_S);
@@ -87,7 +89,7 @@ describe("lanes of faults", () => {
     );
   });
 
-  test("take no room when nothing struck", () => {
+  test("has zero height when there are no faults", () => {
     expect(faultLanes([], END_S)).toEqual({ bands: [], lanes: [], height: 0 });
   });
 });

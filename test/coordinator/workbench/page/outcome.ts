@@ -1,5 +1,5 @@
 /**
- * A small test that failed, to make pages of.
+ * Fixture for page tests: the outcome of a small failed broadcast test.
  *
  * @module
  */
@@ -26,11 +26,11 @@ export function outcomeOf(history: readonly HistoryEvent[]): TestOutcome {
       ],
       crashes: [],
       badOutput: [],
-      badAnswers: [],
-      tooLate: [],
+      badResponses: [],
+      lateResponses: [],
       endedNs: 5 * SECOND,
     },
-    workload: { valid: false, results: {}, complaints: [] },
+    workload: { valid: false, results: {}, problems: [] },
     stats: { okCount: 1, failCount: 0, infoCount: 1, count: 2, valid: true, byF: new Map() },
     availability: { valid: true, okCount: 1, invokedCount: 2, okFraction: 0.5, notOk: [2] },
     latencies: [],
@@ -38,7 +38,7 @@ export function outcomeOf(history: readonly HistoryEvent[]): TestOutcome {
       { expectation: { metric: "p50", comparison: "<", bound: 400 }, met: false, actual: 500 },
     ],
     net: { all: counts, clients: counts, servers: counts },
-    complaints: [{ anomaly: "lost", what: "17 is in no read", events: [0, 1], value: 17 }],
+    problems: [{ anomaly: "lost", what: "17 was never read", events: [0, 1], value: 17 }],
     results: { "valid?": false },
   };
 }
@@ -53,9 +53,9 @@ export const HISTORY: readonly HistoryEvent[] = [
 export function event(
   id: number,
   atS: number,
-  what: MessageEvent["event"],
+  kind: MessageEvent["event"],
   body: Json = { type: "gossip", value: id },
 ): MessageEvent {
-  const lost = what === "lost" ? ({ reason: "cut" } as const) : {};
-  return { id, atNs: atS * SECOND, event: what, src: "n0", dest: "n1", body, ...lost };
+  const lost = kind === "lost" ? ({ reason: "cut" } as const) : {};
+  return { id, atNs: atS * SECOND, event: kind, src: "n0", dest: "n1", body, ...lost };
 }

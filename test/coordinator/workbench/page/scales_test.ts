@@ -1,6 +1,4 @@
-/**
- * Goal: a picture tells no untruth: each value stands where the axis says.
- */
+/** Tests that chart scales position values consistently with their ticks. */
 import { describe, expect, test } from "vitest";
 
 import {
@@ -13,35 +11,35 @@ import {
 const valuesOf = (scale: ReturnType<typeof logScale>): number[] =>
   scale.ticks.map(({ value }) => value);
 
-describe("a logarithmic axis", () => {
-  test("has a row of its own for zeros, below all that is more", () => {
-    const { place, ticks } = logScale([0, 2000, 5000]);
+describe("logScale", () => {
+  test("puts zero on a separate row below all positive values", () => {
+    const { toY, ticks } = logScale([0, 2000, 5000]);
     const zero = ticks.find(({ value }) => value === 0)!;
-    expect(place(0)).toBe(zero.at);
-    expect(zero.at - place(1000)).toBeGreaterThan(10);
+    expect(toY(0)).toBe(zero.at);
+    expect(zero.at - toY(1000)).toBeGreaterThan(10);
     expect(zero.at).toBeLessThan(PLOT_BOTTOM);
   });
 
-  test("has no such row without zeros", () => {
-    const { place, ticks } = logScale([2, 5000]);
+  test("omits the zero row when all values are positive", () => {
+    const { toY, ticks } = logScale([2, 5000]);
     expect(ticks.map(({ value }) => value)).toEqual([1, 10, 100, 1000, 10_000]);
-    expect(place(1)).toBeCloseTo(PLOT_BOTTOM);
-    expect(place(10_000)).toBeCloseTo(TOP);
+    expect(toY(1)).toBeCloseTo(PLOT_BOTTOM);
+    expect(toY(10_000)).toBeCloseTo(TOP);
   });
 
-  test("reaches as far as there are values, and no further", () => {
+  test("spans only the powers of ten that enclose the values", () => {
     expect(valuesOf(logScale([0, 2000, 5000]))).toEqual([0, 1000, 2000, 5000, 10_000]);
     expect(valuesOf(logScale([0.000_2, 0.5]))[0]).toBe(10 ** -4);
     expect(valuesOf(logScale([10]))).toEqual([10, 20, 50, 100]);
   });
 
-  test("of zeros alone has nothing but their row", () => {
+  test("has a single tick when all values are zero", () => {
     expect(valuesOf(logScale([0, 0]))).toEqual([0]);
   });
 
-  test("places a value of each tick at the tick", () => {
+  test("maps each tick value to the tick's position", () => {
     for (const scale of [logScale([0, 3, 70]), logScale([1e-3, 1e4]), linearScale([0, 17])]) {
-      for (const { value, at } of scale.ticks) expect(scale.place(value)).toBe(at);
+      for (const { value, at } of scale.ticks) expect(scale.toY(value)).toBe(at);
     }
   });
 });

@@ -1,4 +1,8 @@
-/** @module */
+/**
+ * Tests writing and reading the message log.
+ *
+ * @module
+ */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -6,9 +10,9 @@ import { expect, test } from "vitest";
 import type { Envelope } from "../../../../coordinator/workbench/network/envelope.ts";
 import {
   fileSink,
-  lookUpIn,
+  createMessageLookup,
   MessageLog,
-  piecesOf,
+  readChunks,
   readMessages,
 } from "../../../../coordinator/workbench/record/message_log.ts";
 
@@ -19,16 +23,16 @@ const gossip = (id: number, value: unknown): Envelope => ({
   body: { type: "gossip", value },
 });
 
-function written(write: (log: MessageLog) => void): string[] {
-  const pieces: string[] = [];
-  const log = new MessageLog((lines) => pieces.push(lines));
+function writeLog(write: (log: MessageLog) => void): string[] {
+  const chunks: string[] = [];
+  const log = new MessageLog((lines) => chunks.push(lines));
   write(log);
   log.flush();
-  return pieces;
+  return chunks;
 }
 
-test("gives back what happened, each event with its message", () => {
-  const pieces = written((log) => {
+test("reads back every event together with its message", () => {
+  const chunks = writeLog((log) => {
     log.sent(gossip(0, 7), 10);
     log.received(gossip(0, 7), 20);
     log.sent(gossip(1, 8), 30);
@@ -36,7 +40,7 @@ test("gives back what happened, each event with its message", () => {
   });
   const common = { src: "n0", dest: "n1" };
   const [seven, eight] = [7, 8].map((value) => ({ ...common, body: { type: "gossip", value } }));
-  expect([...readMessages(pieces)]).toEqual([
+  expect([...readMessages(chunks)]).toEqual([
     { id: 0, atNs: 10, event: "sent", ...seven },
     { id: 0, atNs: 20, event: "received", ...seven },
     { id: 1, atNs: 30, event: "sent", ...eight },
@@ -44,40 +48,40 @@ test("gives back what happened, each event with its message", () => {
   ]);
 });
 
-test("knows a copy whose original was lost before", () => {
-  const pieces = written((log) => {
+test("resolves a duplicate whose original was already dropped", () => {
+  const chunks = writeLog((log) => {
     log.sent(gossip(0, 7), 10);
     log.lost(gossip(0, 7), 10, "loss");
     log.duplicated(gossip(0, 7), 10);
     log.received(gossip(0, 7), 20);
   });
-  const events = [...readMessages(pieces)];
+  const events = [...readMessages(chunks)];
   expect(events.map(({ event }) => event)).toEqual(["sent", "lost", "duplicated", "received"]);
   expect(events.every(({ body }) => JSON.stringify(body).includes("7"))).toBe(true);
 });
 
-test("takes a program's line as it is", () => {
+test("logs a program's line verbatim", () => {
   const line = ' {"body": {"value": "é", "type": "gossip"}, "dest": "n1", "src": "n0", "more": 1} ';
-  const pieces = written((log) => log.sent({ ...gossip(0, "é"), line }, 10));
-  expect(pieces.join("")).toContain(line);
-  expect([...readMessages(pieces)]).toEqual([
+  const chunks = writeLog((log) => log.sent({ ...gossip(0, "é"), line }, 10));
+  expect(chunks.join("")).toContain(line);
+  expect([...readMessages(chunks)]).toEqual([
     { id: 0, atNs: 10, event: "sent", src: "n0", dest: "n1", body: { type: "gossip", value: "é" } },
   ]);
 });
 
-test("looks for a number in the text first, and for other values everywhere", () => {
-  const pieces = written((log) => {
+test("prefilters integer lookups but returns all messages for other values", () => {
+  const chunks = writeLog((log) => {
     for (const [id, value] of [71, "é", 32].entries()) {
       log.sent(gossip(id, value), 0);
       log.received(gossip(id, value), 0);
     }
   });
-  const lookUp = lookUpIn(() => pieces);
+  const lookUp = createMessageLookup(() => chunks);
   expect([...lookUp(71)].map(({ id }) => id)).toEqual([0, 0]);
   expect([...lookUp("é")]).toHaveLength(6);
 });
 
-test("holds no more than one batch, and reads a file that ends in the middle of a line", () => {
+test("buffers at most one batch and skips a truncated last line", () => {
   const directory = mkdtempSync(join(tmpdir(), "message-log-"));
   try {
     const path = join(directory, "messages.jsonl");
@@ -92,7 +96,7 @@ test("holds no more than one batch, and reads a file that ends in the middle of 
     file.write('{"id":5000,"atNs":1,"event":"sen');
     file.close();
     expect(longest).toBeLessThan(70_000);
-    const ids = [...readMessages(piecesOf(path))].map(({ id }) => id);
+    const ids = [...readMessages(readChunks(path))].map(({ id }) => id);
     expect(ids).toEqual(Array.from({ length: 5000 }, (_, id) => id));
   } finally {
     rmSync(directory, { recursive: true });

@@ -1,4 +1,8 @@
-/** @module */
+/**
+ * Tests message counting.
+ *
+ * @module
+ */
 import { expect, test } from "vitest";
 import { NS_PER_MS, sleep } from "../../../../coordinator/workbench/clock/clock.ts";
 import { DEFAULT_PLAN } from "../../../../coordinator/workbench/plan.ts";
@@ -16,7 +20,7 @@ const envelope = (id: number, src: string, dest: string): Envelope => ({
 
 const NODE: Endpoint = { kind: "node", deliver: () => {} };
 
-test("what clients send and get is apart; services are servers", () => {
+test("counts client messages separately and treats services as servers", () => {
   const tally = new NetTally();
   for (const each of [
     envelope(0, "c1", "n0"),
@@ -33,25 +37,25 @@ test("what clients send and get is apart; services are servers", () => {
   });
 });
 
-test("what a node writes in the name of a client is not of clients", () => {
+test("counts a node's message as a server message even if src names a client", () => {
   const tally = new NetTally();
   tally.sent({ ...envelope(0, "c1", "n1"), writer: "n0" });
   expect(tally.stats().servers.sendCount).toBe(1);
 });
 
-test("what is lost was sent; a copy is received again and sent once", () => {
+test("counts dropped messages as sent, and duplicates as sent once but received twice", () => {
   const tally = new NetTally();
-  const [lost, doubled] = [envelope(0, "n0", "n1"), envelope(1, "n0", "n1")];
+  const [lost, duplicated] = [envelope(0, "n0", "n1"), envelope(1, "n0", "n1")];
   tally.sent(lost);
   tally.lost(lost, 1, "cut");
-  tally.sent(doubled);
+  tally.sent(duplicated);
   tally.duplicated();
-  tally.received(doubled);
-  tally.received(doubled);
+  tally.received(duplicated);
+  tally.received(duplicated);
   expect(tally.stats().servers).toEqual({ sendCount: 2, recvCount: 2, msgCount: 2 });
 });
 
-test("what nobody was there to be sent to does not count; what left on the way does", async () => {
+test("excludes sends to unknown receivers but counts sends to receivers that detach later", async () => {
   const clock = new VirtualClock();
   const tally = new NetTally();
   const plan = { ...DEFAULT_PLAN, latency: { meanMs: 5, distribution: "constant" as const } };

@@ -1,4 +1,8 @@
-/** @module */
+/**
+ * Tests the text timeline of operations.
+ *
+ * @module
+ */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import type {
@@ -7,8 +11,8 @@ import type {
 } from "../../../../coordinator/workbench/checkers/history.ts";
 import { operationsOf } from "../../../../coordinator/workbench/checkers/history.ts";
 import {
-  type DrawnPicture,
-  picture,
+  type DiagramEntry,
+  drawDiagram,
 } from "../../../../coordinator/workbench/report/failure_picture.ts";
 
 const NODES = new Map([
@@ -17,13 +21,13 @@ const NODES = new Map([
   [2, "n2"],
 ]);
 
-const drawn = (operations: readonly Operation[]): DrawnPicture[] =>
+const entriesOf = (operations: readonly Operation[]): DiagramEntry[] =>
   operations.map((operation) => ({
     operation,
     text: `${operation.f} ${JSON.stringify(operation.value)}`,
   }));
 
-test("shows each process in a row, and what overlapped above each other", () => {
+test("draws one row per process and aligns concurrent operations", () => {
   const operations = operationsOf([
     { process: 0, type: "invoke", f: "write", value: 1 },
     { process: 1, type: "invoke", f: "read", value: null },
@@ -33,14 +37,14 @@ test("shows each process in a row, and what overlapped above each other", () => 
     { process: 0, type: "invoke", f: "read", value: null },
     { process: 0, type: "ok", f: "read", value: 2 },
   ]);
-  expect(picture(drawn(operations), NODES)).toEqual([
+  expect(drawDiagram(entriesOf(operations), NODES)).toEqual([
     "p0 n0  |write 1|  |read 2|",
     "p1 n1   |-read 0-|",
     "p2 n2           |write 2--…",
   ]);
 });
 
-test("cuts texts until they fit, and shows no more than a dozen", () => {
+test("truncates labels to fit and draws at most 12 operations", () => {
   const operation = operationsOf([{ process: 0, type: "invoke", f: "r", value: null }])[0]!;
   const long = Array.from({ length: 20 }, (_, at) => ({
     operation: {
@@ -52,13 +56,13 @@ test("cuts texts until they fit, and shows no more than a dozen", () => {
     },
     text: "x".repeat(200),
   }));
-  const lines = picture(long, new Map());
+  const lines = drawDiagram(long, new Map());
   expect(lines).toHaveLength(12);
   expect(Math.max(...lines.map((line) => line.length))).toBeLessThanOrEqual(105);
-  expect(picture(long.slice(0, 2), new Map())[0]).toContain("x".repeat(40));
+  expect(drawDiagram(long.slice(0, 2), new Map())[0]).toContain("x".repeat(40));
 });
 
-test("bars overlap exactly when operations did", () => {
+test("overlaps two bars if and only if the operations were concurrent", () => {
   const step = fc.record({
     process: fc.integer({ min: 0, max: 2 }),
     end: fc.constantFrom("ok" as const, "info" as const),
@@ -77,27 +81,30 @@ test("bars overlap exactly when operations did", () => {
   );
 });
 
-/** Each process begins something, ends it, begins something else; it stops when the end is open. */
+/**
+ * Builds a history in which each process alternates invocations and completions, stopping after an
+ * `info`.
+ */
 function historyOf(
   steps: readonly { readonly process: number; readonly end: "ok" | "info" }[],
 ): HistoryEvent[] {
   const open = new Set<number>();
-  const gone = new Set<number>();
+  const retired = new Set<number>();
   const history: HistoryEvent[] = [];
   for (const { process: client, end } of steps) {
-    if (gone.has(client)) continue;
+    if (retired.has(client)) continue;
     const isOpen = open.delete(client);
     if (!isOpen) open.add(client);
-    else if (end === "info") gone.add(client);
+    else if (end === "info") retired.add(client);
     history.push({ process: client, type: isOpen ? end : "invoke", f: "r", value: 0 });
   }
   return history;
 }
 
-/** Where the bars of operations begin and end, read off their picture. */
+/** Parses the start and end column of each bar from the rendered diagram. */
 function barsOf(operations: readonly Operation[]): { from: number; to: number }[] {
   const rows = new Map(
-    picture(drawn(operations), NODES, 400).map((line) => [
+    drawDiagram(entriesOf(operations), NODES, 400).map((line) => [
       Number(line[1]),
       [...line.matchAll(/\|[^|…]*[|…]/g)].map(({ index, 0: bar }) => {
         return { from: index, to: bar.endsWith("…") ? Infinity : index + bar.length - 1 };

@@ -1,10 +1,14 @@
-/** @module */
+/**
+ * Tests the metrics available to expectations.
+ *
+ * @module
+ */
 import { expect, test } from "vitest";
 import { availability } from "../../../../coordinator/workbench/checkers/availability.ts";
 import { stats } from "../../../../coordinator/workbench/checkers/stats.ts";
 import { METRICS } from "../../../../coordinator/workbench/expectation.ts";
 import { metricsOf } from "../../../../coordinator/workbench/report/metrics.ts";
-import { operation, QUIET } from "../hand_made.ts";
+import { operation, NO_TRAFFIC } from "../fixtures.ts";
 
 const history = [
   ...operation(0, "broadcast", [0, 10], 1),
@@ -16,11 +20,11 @@ const history = [
 ];
 const metrics = metricsOf({
   history,
-  net: { ...QUIET, servers: { sendCount: 12, recvCount: 11, msgCount: 12 } },
+  net: { ...NO_TRAFFIC, servers: { sendCount: 12, recvCount: 11, msgCount: 12 } },
   stats: stats(history),
   availability: availability(history, "compat"),
   results: { "lost-count": 3, "valid?": true, "stable-latencies": { "0.5": 181, "1": 300 } },
-  unjudged: ["crash"],
+  unchecked: ["crash"],
 });
 
 test.for([
@@ -35,23 +39,24 @@ test.for([
   ["latency.median", 20],
   ["latency.max", 5000],
   ["ok-count", 4],
-  // Three before the final ones, in 520 ms.
+  // Three non-final operations succeed within 520 ms.
   ["rate", 3 / 0.52],
   ["workload.lost-count", 3],
   ["workload.valid?", undefined],
   ["workload.toString", undefined],
-] as const)("%s is %d", ([metric, value]) => expect(metrics(metric)).toBe(value));
+] as const)("computes %s as %d", ([metric, value]) => expect(metrics(metric)).toBe(value));
 
-test("availability is that of the run", () => expect(metrics("availability")).toBeCloseTo(4 / 6));
+test("computes availability as the fraction of successful operations", () =>
+  expect(metrics("availability")).toBeCloseTo(4 / 6));
 
-test("a run of nothing has counts of nothing, and no ratios", () => {
+test("an empty run has zero counts and no rates or latencies", () => {
   const none = metricsOf({
     history: [],
-    net: QUIET,
+    net: NO_TRAFFIC,
     stats: stats([]),
     availability: availability([], "compat"),
     results: null,
-    unjudged: [],
+    unchecked: [],
   });
   const known = METRICS.filter((metric) => none(metric) !== undefined);
   expect(known.every((metric) => metric.endsWith("-count") || metric === "availability")).toBe(

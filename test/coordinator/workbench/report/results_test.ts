@@ -1,43 +1,53 @@
-/** @module */
+/**
+ * Tests results.json against results recorded by Maelstrom.
+ *
+ * @module
+ */
 import { describe, expect, test } from "vitest";
 import { availability } from "../../../../coordinator/workbench/checkers/availability.ts";
 import { setFull } from "../../../../coordinator/workbench/checkers/set_full.ts";
 import { asFloat32 } from "../../../../coordinator/workbench/report/results.ts";
-import { judge } from "../../../../coordinator/workbench/report/judge.ts";
+import { checkRun } from "../../../../coordinator/workbench/report/verdict.ts";
 import type { NetCounts } from "../../../../coordinator/workbench/record/record.ts";
-import { recordOf, workloadOf } from "../hand_made.ts";
+import { recordOf, workloadOf } from "../fixtures.ts";
 import { recordedRuns, type RecordedCounts } from "../oracle_runs.ts";
 
 const runs = recordedRuns();
 
-describe("what Maelstrom recorded", () => {
-  test("has runs to compare with", () => expect(runs.length).toBeGreaterThan(40));
+describe("recorded Maelstrom runs", () => {
+  test("loads more than 40 recorded runs", () => expect(runs.length).toBeGreaterThan(40));
 
-  test.for(runs)("$name: statistics, availability, messages per operation", (run) => {
-    const { history, results: theirs } = run;
-    const net = {
-      all: countsOf(theirs.net["all"]!),
-      clients: countsOf(theirs.net["clients"]!),
-      servers: countsOf(theirs.net["servers"]!),
-    };
-    const workload = workloadOf({ unjudged: ["crash"] });
-    const ours = judge(recordOf({ history }), net, workload, "0").results;
-    expect(ours).toMatchObject({
-      stats: theirs.stats,
-      availability: theirs.availability,
-      net: theirs.net,
-    });
-  });
+  test.for(runs)(
+    "matches Maelstrom's statistics, availability and message counts for $name",
+    (run) => {
+      const { history, results: expected } = run;
+      const net = {
+        all: countsOf(expected.net["all"]!),
+        clients: countsOf(expected.net["clients"]!),
+        servers: countsOf(expected.net["servers"]!),
+      };
+      const workload = workloadOf({ unchecked: ["crash"] });
+      const actual = checkRun(recordOf({ history }), net, workload, "0").results;
+      expect(actual).toMatchObject({
+        stats: expected.stats,
+        availability: expected.availability,
+        net: expected.net,
+      });
+    },
+  );
 
   const sets = runs.filter(({ results }) => "stable-latencies" in results.workload);
 
-  test.for(sets)("$name: stable latencies", ({ history, results: { workload } }) => {
-    const { stableLatencies } = setFull(history, "compat");
-    expect(stableLatencies).toEqual(workload["stable-latencies"]);
-  });
+  test.for(sets)(
+    "matches Maelstrom's stable latencies for $name",
+    ({ history, results: { workload } }) => {
+      const { stableLatencies } = setFull(history, "compat");
+      expect(stableLatencies).toEqual(workload["stable-latencies"]);
+    },
+  );
 });
 
-test("availability is printed as Maelstrom prints it", () => {
+test("formats availability as a 32-bit float, like Maelstrom", () => {
   expect(asFloat32(2 / 3)).toBe(0.6666667);
   expect(asFloat32(0.1)).toBe(0.1);
   expect(asFloat32(16777216)).toBe(16777216);

@@ -1,13 +1,16 @@
 /**
- * Goal: a test goes from its beginning to its end whatever the nodes do, and the history says what
- * clients saw.
+ * Tests that a run completes regardless of node behavior and that the history records what clients
+ * observed.
  */
 import { describe, expect, it } from "vitest";
 
 import type { HistoryEvent } from "../../../../coordinator/workbench/checkers/history.ts";
-import type { Script } from "../../../../coordinator/workbench/run/conduct.ts";
+import type { Script } from "../../../../coordinator/workbench/run/execute.ts";
 import { badLinks, DEFAULT_PLAN, type TestPlan } from "../../../../coordinator/workbench/plan.ts";
-import { type Tested, testInVirtualTime } from "../../../../coordinator/workbench/run/run_test.ts";
+import {
+  type TestResult,
+  testInVirtualTime,
+} from "../../../../coordinator/workbench/run/run_test.ts";
 import { summaryLines } from "../../../../coordinator/workbench/report/failure_summary.ts";
 import type { Node, NodeProgram } from "../../../../robots/node/node.ts";
 
@@ -20,7 +23,11 @@ const ECHO: TestPlan = {
   timeLimitMs: 5000,
 };
 
-function run(changes: Partial<TestPlan>, program: NodeProgram, script?: Script): Promise<Tested> {
+function run(
+  changes: Partial<TestPlan>,
+  program: NodeProgram,
+  script?: Script,
+): Promise<TestResult> {
   return testInVirtualTime({
     plan: { ...ECHO, ...changes },
     program,
@@ -32,29 +39,29 @@ function echo(node: Node): void {
   node.on("echo", ({ body }) => ({ type: "echo_ok", echo: body["echo"] }));
 }
 
-/** Answers, as a node does that was not written with our library, however late it is. */
-function answersAfter(ms: number, slowCount = Infinity): NodeProgram {
+/** Responds after `ms`, bypassing the node library's suppression of late responses. */
+function respondAfter(ms: number, slowCount = Infinity): NodeProgram {
   return (node) => {
-    let asked = 0;
+    let requests = 0;
     node.on("echo", ({ src, body }) => {
-      const answer = { type: "echo_ok", echo: body["echo"], in_reply_to: body.msg_id };
-      asked += 1;
-      node.after(asked > slowCount ? 0 : ms, () => node.send(src, answer));
+      const response = { type: "echo_ok", echo: body["echo"], in_reply_to: body.msg_id };
+      requests += 1;
+      node.after(requests > slowCount ? 0 : ms, () => node.send(src, response));
     });
   };
 }
 
-function historyOf({ outcome }: Tested): readonly HistoryEvent[] {
+function historyOf({ outcome }: TestResult): readonly HistoryEvent[] {
   return outcome.record.history;
 }
 
-/** Events that end an operation. */
-function completions(tested: Tested): HistoryEvent[] {
+/** Returns the completion events of the history. */
+function completions(tested: TestResult): HistoryEvent[] {
   return historyOf(tested).filter(({ type }) => type !== "invoke");
 }
 
 describe("clients", () => {
-  it("work at the asked rate, each at one operation at a time, to the end of the time", async () => {
+  it("sustains the configured rate until the time limit", async () => {
     const tested = await run({ rate: 100, timeLimitMs: 20_000 }, echo);
     expect(tested.outcome.valid).toBe(true);
     const invocations = historyOf(tested).filter(({ type }) => type === "invoke");
@@ -65,18 +72,18 @@ describe("clients", () => {
     expect(historyOf(tested).length).toBe(2 * invocations.length);
   });
 
-  it("give up after five seconds, and go on as another process", async () => {
+  it("records an operation as indeterminate after a five-second timeout", async () => {
     const tested = await run({}, (node) => node.on("echo", () => {}));
     expect(tested.outcome.valid).not.toBe(true);
     const [first] = completions(tested);
     expect(first).toMatchObject({ type: "info", error: "net-timeout" });
     const invoked = historyOf(tested).find(({ process: id }) => id === first!.process)!;
     expect(first!.timeNs! - invoked.timeNs!).toBe(5e9);
-    // All four threads wait from the first moments until the end of the time.
+    // All four threads are blocked on their first operation until the time limit.
     expect(historyOf(tested)).toHaveLength(8);
   });
 
-  it("use a new process for every operation that stayed open", async () => {
+  it("switches to a new process after each indeterminate operation", async () => {
     const tested = await run({ timeLimitMs: 20_000 }, (node) => node.on("echo", () => {}));
     const processes = historyOf(tested)
       .filter(({ type }) => type === "invoke")
@@ -85,59 +92,60 @@ describe("clients", () => {
     expect(Math.max(...processes)).toBeGreaterThan(8);
   });
 
-  it("do not take a late answer for the one they wait for", async () => {
-    const tested = await run({ timeLimitMs: 30_000 }, answersAfter(6000));
+  it("does not match a late response to a newer request", async () => {
+    const tested = await run({ timeLimitMs: 30_000 }, respondAfter(6000));
     expect(completions(tested).every(({ type }) => type === "info")).toBe(true);
   });
 
   it.each(["exact", "maelstrom"] as const)(
-    "that are gone must not be answered, as it costs the node its reader or is told of: %s",
+    "reports a response to a closed client with %s delivery",
     async (delivery) => {
-      // Only the first request takes so long, and its client closes when its thread has something new.
-      const late = answersAfter(5500, 1);
+      // Only the first request is slow. Its client closes when the thread starts the next
+      // operation.
+      const late = respondAfter(5500, 1);
       const tested = await run({ nodes: ["n0"], delivery, timeLimitMs: 20_000 }, late);
-      const { complaints, record } = tested.outcome;
-      expect(record.tooLate).toHaveLength(1);
-      const { atNs } = record.tooLate[0]!;
-      const answered = completions(tested).filter(
+      const { problems, record } = tested.outcome;
+      expect(record.lateResponses).toHaveLength(1);
+      const { atNs } = record.lateResponses[0]!;
+      const succeeded = completions(tested).filter(
         ({ type, timeNs }) => type === "ok" && timeNs! > atNs,
       );
-      const told =
-        /^n0 answered c\d, which had closed, at 5\.\d+ s: Maelstrom reads nothing more from n0/;
+      const expected =
+        /^n0 responded to closed client c\d at 5\.\d+ s: Maelstrom ignores all further output from n0/;
       if (delivery === "maelstrom") {
-        expect(answered).toEqual([]);
-        expect(complaints[0]).toMatchObject({
+        expect(succeeded).toEqual([]);
+        expect(problems[0]).toMatchObject({
           anomaly: "unread",
-          what: expect.stringMatching(told),
+          what: expect.stringMatching(expected),
         });
       } else {
-        expect(answered.length).toBeGreaterThan(100);
-        expect(complaints.map(({ anomaly }) => anomaly)).not.toContain("unread");
-        const line = summaryLines(tested.outcome).find((each) => each.includes("too late"));
-        expect(line?.replace(/^ *too late */, "")).toMatch(told);
+        expect(succeeded.length).toBeGreaterThan(100);
+        expect(problems.map(({ anomaly }) => anomaly)).not.toContain("unread");
+        const line = summaryLines(tested.outcome).find((each) => each.includes("late response"));
+        expect(line?.replace(/^ *late response */, "")).toMatch(expected);
       }
     },
   );
 
-  it("do not take the second copy of an answer for the next one", async () => {
+  it("does not match a duplicate response to the next request", async () => {
     const tested = await run({ nodes: ["n0"], concurrency: 1, rate: 100 }, (node) => {
       node.on("echo", async (request) => {
-        const answer = { type: "echo_ok", echo: request.body["echo"] };
-        node.after(35, () => node.reply(request, answer));
+        const response = { type: "echo_ok", echo: request.body["echo"] };
+        node.after(35, () => node.reply(request, response));
         await node.sleep(20);
-        return answer;
+        return response;
       });
     });
     expect(completions(tested).length).toBeGreaterThan(100);
     expect(tested.outcome.valid).toBe(true);
   });
 
-  it("tell definite errors from indefinite ones", async () => {
+  it("records definite errors as fail and indefinite errors as info", async () => {
     const codes = [11, 13, 14, 1000, "eleven"];
-    let asked = 0;
+    let requests = 0;
     const tested = await run({ nodes: ["n0"], concurrency: 1 }, (node) => {
       node.on("echo", (request) => {
-        const code = codes[asked++ % codes.length];
+        const code = codes[requests++ % codes.length];
         node.reply(request, { type: "error", code, text: "no" });
       });
     });
@@ -154,58 +162,58 @@ describe("clients", () => {
     ]);
   });
 
-  it("note an answer of the wrong form, with what was asked", async () => {
+  it("records a malformed response together with its request", async () => {
     const tested = await run({ judgement: "strict" }, (node) => {
       node.on("echo", ({ body }) => ({ type: "echo_ok", echo: body["echo"], extra: 1 }));
     });
-    const { badAnswers } = tested.outcome.record;
-    expect(badAnswers[0]).toMatchObject({ event: 0, request: { type: "echo" } });
-    expect(badAnswers[0]!.reason).toContain("extra");
+    const { badResponses } = tested.outcome.record;
+    expect(badResponses[0]).toMatchObject({ event: 0, request: { type: "echo" } });
+    expect(badResponses[0]!.reason).toContain("extra");
     expect(tested.outcome.valid).toBe(false);
   });
 });
 
-describe("a test ends early", () => {
-  it("when a node does not answer init", async () => {
+describe("early termination", () => {
+  it("aborts when a node does not respond to init", async () => {
     const tested = await run({}, (node) => (node.id === "n1" ? new Promise(() => {}) : echo(node)));
-    expect(tested.outcome.record.broken).toMatch(/^n1 must answer init within 10 s/);
+    expect(tested.outcome.record.abortReason).toMatch(/^n1 must respond to init within 10 s/);
     expect(tested.outcome.valid).toBe(false);
     expect(historyOf(tested)).toEqual([]);
   });
 
-  it("when a node breaks before it answers init", async () => {
+  it("aborts when a node crashes before responding to init", async () => {
     const tested = await run({}, () => {
-      throw new Error("no idea");
+      throw new Error("startup failed");
     });
-    expect(tested.outcome.record.broken).toMatch(/no idea|all nodes have ended/);
+    expect(tested.outcome.record.abortReason).toMatch(/startup failed|all nodes have exited/);
     expect(tested.outcome.record.endedNs).toBeLessThan(1e9);
   });
 
-  it("when all nodes have ended", async () => {
+  it("aborts when all nodes have exited", async () => {
     const tested = await run({}, (node) => {
       node.after(1000, () => {
         throw new Error("enough");
       });
       echo(node);
     });
-    expect(tested.outcome.record.broken).toBe("all nodes have ended");
+    expect(tested.outcome.record.abortReason).toBe("all nodes have exited");
     expect(tested.outcome.record.endedNs).toBe(1e9);
     expect(tested.outcome.record.crashes).toHaveLength(2);
     expect(tested.outcome.record.crashes[0]!.lastLines.join("\n")).toContain("enough");
   });
 
-  it("when a promise fails that nobody waits for", async () => {
+  it("treats an unhandled rejection as a crash", async () => {
     const tested = await run({ nodes: ["n0"] }, (node) => {
       echo(node);
       node.after(1000, () => {
-        void node.rpc("lin-kv", { type: "read", key: "nobody wrote this" });
+        void node.rpc("lin-kv", { type: "read", key: "missing key" });
       });
     });
     expect(tested.outcome.record.crashes).toMatchObject([{ node: "n0", atNs: 1e9 }]);
-    expect(tested.outcome.record.crashes[0]!.how).toMatch(/its program broke/);
+    expect(tested.outcome.record.crashes[0]!.how).toMatch(/uncaught error/);
   });
 
-  it("when it is interrupted", async () => {
+  it("aborts with an unknown verdict when interrupted", async () => {
     const abort = new AbortController();
     const plan = { ...ECHO, timeLimitMs: 60_000 };
     const { outcome } = await testInVirtualTime({
@@ -216,16 +224,16 @@ describe("a test ends early", () => {
       },
       signal: abort.signal,
     });
-    expect(outcome.record.broken).toBe("interrupted");
+    expect(outcome.record.abortReason).toBe("interrupted");
     expect(outcome.valid).toBe("unknown");
     expect(outcome.record.endedNs).toBe(2e9);
   });
 });
 
-describe("the nemesis", () => {
+describe("nemesis", () => {
   const nemesis = { faults: ["kill" as const], intervalMs: 1000 };
 
-  it("kills nodes, whose next life knows nothing, and restarts them for the final reads", async () => {
+  it("restarts killed nodes with empty state in time for the final reads", async () => {
     const generations = new Map<string, number>();
     const tested = await run({ workload: "g-set", nemesis, timeLimitMs: 20_000 }, (node) => {
       generations.set(node.id, (generations.get(node.id) ?? 0) + 1);
@@ -250,7 +258,7 @@ describe("the nemesis", () => {
     expect(final).toHaveLength(4);
   });
 
-  it("pauses nodes, which go on where they were", async () => {
+  it("suspends a paused node and continues it on resume", async () => {
     const tested = await run(
       { nemesis: { faults: ["pause"], intervalMs: 500 }, timeLimitMs: 20_000, nodes: ["n0"] },
       echo,
@@ -264,6 +272,16 @@ describe("the nemesis", () => {
     expect(tested.outcome.workload.valid).toBe(true);
   });
 
+  it("reports the checking phase, in which the CLI disables its hang watchdog", async () => {
+    const phases: string[] = [];
+    await testInVirtualTime({
+      plan: ECHO,
+      program: echo,
+      watch: { phase: (name) => void phases.push(name) },
+    });
+    expect(phases.at(-1)).toBe("checking");
+  });
+
   it("waits ten seconds between healing and the final reads", async () => {
     const tested = await run(
       { workload: "g-set", nemesis: { faults: ["partition"], intervalMs: 1000 } },
@@ -274,8 +292,8 @@ describe("the nemesis", () => {
     );
     const first = historyOf(tested).find(({ final }) => final === true)!;
     expect(first.timeNs).toBeGreaterThanOrEqual(15e9);
-    const [lastStrike] = tested.outcome.record.faultEvents.slice(-1);
-    expect(lastStrike!.f).toBe("heal");
+    const [lastFault] = tested.outcome.record.faultEvents.slice(-1);
+    expect(lastFault!.f).toBe("heal");
   });
 });
 
@@ -298,7 +316,7 @@ function gossip(node: Node): void {
   });
 }
 
-describe("the same plan and program", () => {
+describe("determinism", () => {
   const noisy = {
     workload: "broadcast",
     faults: badLinks(0.2, 0.1),
@@ -306,7 +324,7 @@ describe("the same plan and program", () => {
     nemesis: { faults: ["partition", "kill", "pause"], intervalMs: 500 },
   } as const satisfies Partial<TestPlan>;
 
-  it("take the same steps, and others with another seed", async () => {
+  it("produces the same trace for the same seed and a different trace for another", async () => {
     const [once, again, other] = [
       await run(noisy, gossip),
       await run(noisy, gossip),
@@ -317,10 +335,10 @@ describe("the same plan and program", () => {
     expect(other.trace).not.toBe(once.trace);
   });
 
-  it("do the same when played from the script", async () => {
-    const drawn = await run(noisy, gossip);
-    const played = await run(noisy, gossip, drawn.script);
-    expect(historyOf(played)).toEqual(historyOf(drawn));
-    expect(played.trace).toBe(drawn.trace);
+  it("reproduces the history and trace from a recorded script", async () => {
+    const original = await run(noisy, gossip);
+    const replayed = await run(noisy, gossip, original.script);
+    expect(historyOf(replayed)).toEqual(historyOf(original));
+    expect(replayed.trace).toBe(original.trace);
   });
 });

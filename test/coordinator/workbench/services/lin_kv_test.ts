@@ -5,8 +5,8 @@ import type { Fields, Message } from "../../../../robots/node/message.ts";
 import { LinKv } from "../../../../coordinator/workbench/services/lin_kv.ts";
 import { anyStoreRequest, request } from "../../../support/store_requests.ts";
 
-/** A list of keys and values, searched from the front. */
-function plainStore(): (message: Message) => Fields {
+/** Reference model: a list of key-value pairs with linear search. */
+function referenceStore(): (message: Message) => Fields {
   const pairs: { key: unknown; value: unknown }[] = [];
   return ({ body: { type, key, value, from, to, create_if_not_exists: create } }) => {
     const pair = pairs.find((each) => isDeepStrictEqual(each.key, key));
@@ -20,20 +20,21 @@ function plainStore(): (message: Message) => Fields {
   };
 }
 
-test("does what a plain list of keys and values does", () => {
+test("matches the reference model on random requests", () => {
   fc.assert(
     fc.property(fc.array(anyStoreRequest(), { maxLength: 60 }), (messages) => {
       const store = new LinKv();
-      const plain = plainStore();
-      for (const message of messages) expect(store.answer(message)).toMatchObject(plain(message));
+      const reference = referenceStore();
+      for (const message of messages)
+        expect(store.handle(message)).toMatchObject(reference(message));
     }),
   );
 });
 
-test("a request that is refused changes nothing", () => {
+test("a rejected request leaves the store unchanged", () => {
   const store = new LinKv();
-  store.answer(request("n0", { type: "write", key: "x", value: 1 }));
-  expect(store.answer(request("n0", { type: "delete", key: "x" }))).toMatchObject({ code: 10 });
-  const read = store.answer(request("n0", { type: "read", key: "x" }));
+  store.handle(request("n0", { type: "write", key: "x", value: 1 }));
+  expect(store.handle(request("n0", { type: "delete", key: "x" }))).toMatchObject({ code: 10 });
+  const read = store.handle(request("n0", { type: "read", key: "x" }));
   expect(read).toEqual({ type: "read_ok", value: 1 });
 });

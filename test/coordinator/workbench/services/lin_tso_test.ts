@@ -2,17 +2,17 @@ import { expect, test } from "vitest";
 import { LinTso } from "../../../../coordinator/workbench/services/lin_tso.ts";
 import { request } from "../../../support/store_requests.ts";
 
-test("gives every whole number from 0 once, in order, whoever asks", () => {
+test("issues consecutive timestamps from 0 across all clients", () => {
   const oracle = new LinTso();
   for (let ts = 0; ts < 1000; ts++)
-    expect(oracle.answer(request(`n${ts % 3}`, { type: "ts" }))).toEqual({ type: "ts_ok", ts });
+    expect(oracle.handle(request(`n${ts % 3}`, { type: "ts" }))).toEqual({ type: "ts_ok", ts });
 });
 
-test("refuses everything else with 10, and no timestamp is lost by it", () => {
+test("rejects other request types with error 10 without consuming a timestamp", () => {
   const oracle = new LinTso();
-  expect(oracle.answer(request("n0", { type: "read", key: 1 }))).toMatchObject({
+  expect(oracle.handle(request("n0", { type: "read", key: 1 }))).toMatchObject({
     type: "error",
     code: 10,
   });
-  expect(oracle.answer(request("n0", { type: "ts" }))).toEqual({ type: "ts_ok", ts: 0 });
+  expect(oracle.handle(request("n0", { type: "ts" }))).toEqual({ type: "ts_ok", ts: 0 });
 });

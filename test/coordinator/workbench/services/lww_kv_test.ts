@@ -9,8 +9,8 @@ import type { Message } from "../../../../robots/node/message.ts";
 import type { Content } from "../../../../robots/node/node.ts";
 import { anyStoreRequest, request } from "../../../support/store_requests.ts";
 
-/** As Maelstrom does it: a merge looks at everything, and makes a new replica. */
-function wholeMerges(count: number): (message: Message, random: Random) => Content {
+/** Reference model that merges entire replicas, as Maelstrom does. */
+function referenceStore(count: number): (message: Message, random: Random) => Content {
   type Entries = ReadonlyMap<Key, { readonly at: number; readonly value: Json }>;
   const replicas = Array.from({ length: count }, () => ({
     clock: 0,
@@ -18,7 +18,7 @@ function wholeMerges(count: number): (message: Message, random: Random) => Conte
   }));
   return (message, random) => {
     const valid = keyValueRequest(message);
-    if (valid.kind === "refused") return valid.answer;
+    if (valid.kind === "refused") return valid.response;
     const from = replicas[randomBelow(random, count)]!;
     const toIndex = randomBelow(random, count);
     const to = replicas[toIndex]!;
@@ -28,24 +28,24 @@ function wholeMerges(count: number): (message: Message, random: Random) => Conte
     replicas[toIndex] = { clock: Math.max(from.clock, to.clock), entries: merged };
     const index = randomBelow(random, count);
     const { clock, entries } = replicas[index]!;
-    const { answer, next } = valid.step(entries.get(valid.key)?.value);
+    const { response, next } = valid.step(entries.get(valid.key)?.value);
     if (next !== undefined) {
       const changed = new Map(entries).set(valid.key, { at: clock, value: next });
       replicas[index] = { clock: clock + 1, entries: changed };
     }
-    return answer;
+    return response;
   };
 }
 
-test.each([1, 2, 5])("%i replicas answer as if they merged all that they have", (count) => {
+test.each([1, 2, 5])("matches the full-merge reference model with %i replicas", (count) => {
   fc.assert(
     fc.property(fc.array(anyStoreRequest(), { maxLength: 120 }), fc.string(), (messages, seed) => {
       const store = new LwwKv(count);
-      const whole = wholeMerges(count);
+      const reference = referenceStore(count);
       const random = seededRandom(seed);
       const sameRandom = seededRandom(seed);
       for (const message of messages)
-        expect(store.answer(message, random)).toEqual(whole(message, sameRandom));
+        expect(store.handle(message, random)).toEqual(reference(message, sameRandom));
     }),
   );
 });
@@ -54,8 +54,8 @@ function write(value: Json): Message {
   return request("n0", { type: "write", key: "x", value });
 }
 
-/** Three draws a request: who tells, whom, and who answers. */
-function draws(...replicas: readonly number[]): Random {
+/** Scripts the three random choices per request: merge source, merge target and serving replica. */
+function choices(...replicas: readonly number[]): Random {
   const left = [...replicas];
   return () => left.shift()! / 2;
 }
@@ -63,53 +63,53 @@ function draws(...replicas: readonly number[]): Random {
 describe("two replicas", () => {
   const read = request("n0", { type: "read", key: "x" });
 
-  test("know nothing of each other until one tells", () => {
+  test("a write is invisible on the other replica until a merge", () => {
     const store = new LwwKv();
-    store.answer(write(1), draws(0, 0, 0));
-    expect(store.answer(read, draws(0, 0, 1))).toMatchObject({ code: 20 });
-    expect(store.answer(read, draws(1, 0, 0))).toMatchObject({ value: 1 });
-    expect(store.answer(read, draws(0, 1, 1))).toMatchObject({ value: 1 });
+    store.handle(write(1), choices(0, 0, 0));
+    expect(store.handle(read, choices(0, 0, 1))).toMatchObject({ code: 20 });
+    expect(store.handle(read, choices(1, 0, 0))).toMatchObject({ value: 1 });
+    expect(store.handle(read, choices(0, 1, 1))).toMatchObject({ value: 1 });
   });
 
-  test("let the later write win, and it may not be the last", () => {
+  test("resolves conflicts by Lamport time rather than arrival order", () => {
     const store = new LwwKv();
-    store.answer(write(1), draws(0, 0, 0));
-    store.answer(write(2), draws(0, 0, 0));
-    store.answer(write(3), draws(0, 0, 1));
-    // The second write of one came after the first of the other.
-    expect(store.answer(read, draws(1, 0, 0))).toMatchObject({ value: 2 });
-    expect(store.answer(read, draws(0, 1, 1))).toMatchObject({ value: 2 });
+    store.handle(write(1), choices(0, 0, 0));
+    store.handle(write(2), choices(0, 0, 0));
+    store.handle(write(3), choices(0, 0, 1));
+    // Replica 0's second write has a higher timestamp than replica 1's first.
+    expect(store.handle(read, choices(1, 0, 0))).toMatchObject({ value: 2 });
+    expect(store.handle(read, choices(0, 1, 1))).toMatchObject({ value: 2 });
   });
 
-  test("agree with the one that tells when both wrote at the same time", () => {
+  test("prefers the merge source when timestamps are equal", () => {
     const store = new LwwKv();
-    store.answer(write(1), draws(0, 0, 0));
-    store.answer(write(2), draws(0, 0, 1));
-    expect(store.answer(read, draws(1, 0, 0))).toMatchObject({ value: 2 });
-    expect(store.answer(read, draws(0, 1, 1))).toMatchObject({ value: 2 });
+    store.handle(write(1), choices(0, 0, 0));
+    store.handle(write(2), choices(0, 0, 1));
+    expect(store.handle(read, choices(1, 0, 0))).toMatchObject({ value: 2 });
+    expect(store.handle(read, choices(0, 1, 1))).toMatchObject({ value: 2 });
   });
 
-  test("write after all that they were told", () => {
+  test("orders a new write after all merged writes", () => {
     const store = new LwwKv();
-    for (const value of [1, 2, 3]) store.answer(write(value), draws(0, 0, 0));
-    store.answer(write(4), draws(0, 1, 1));
-    expect(store.answer(read, draws(1, 0, 0))).toMatchObject({ value: 4 });
+    for (const value of [1, 2, 3]) store.handle(write(value), choices(0, 0, 0));
+    store.handle(write(4), choices(0, 1, 1));
+    expect(store.handle(read, choices(1, 0, 0))).toMatchObject({ value: 4 });
   });
 });
 
-test("replicas agree when there is nothing but reads", () => {
+test("replicas converge under read-only traffic", () => {
   fc.assert(
     fc.property(fc.array(anyStoreRequest(), { maxLength: 60 }), fc.string(), (messages, seed) => {
       const store = new LwwKv(5);
       const random = seededRandom(seed);
-      for (const message of messages) store.answer(message, random);
+      for (const message of messages) store.handle(message, random);
       const read = request("n0", { type: "read", key: 1 });
-      for (let n = 0; n < 300; n++) store.answer(read, random);
-      const answers = new Set<string>();
-      for (let n = 0; n < 50; n++) answers.add(JSON.stringify(store.answer(read, random)));
-      expect(answers.size).toBe(1);
+      for (let n = 0; n < 300; n++) store.handle(read, random);
+      const responses = new Set<string>();
+      for (let n = 0; n < 50; n++) responses.add(JSON.stringify(store.handle(read, random)));
+      expect(responses.size).toBe(1);
     }),
-    // The same seeds each time: that all have told all by then is only almost certain.
+    // Use a fixed seed, because convergence within 300 reads is only probabilistic.
     { seed: 1 },
   );
 });

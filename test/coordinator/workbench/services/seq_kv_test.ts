@@ -17,80 +17,80 @@ class Clients {
   readonly #store = new SeqKv();
 
   read(src: string, key: string, random: Random): Json | undefined {
-    const answer = this.#store.answer(request(src, { type: "read", key }), random);
-    return answer["value"] as Json | undefined;
+    const response = this.#store.handle(request(src, { type: "read", key }), random);
+    return response["value"] as Json | undefined;
   }
 
   write(src: string, key: string, value: Json, random: Random): string {
-    return this.#store.answer(request(src, { type: "write", key, value }), random).type;
+    return this.#store.handle(request(src, { type: "write", key, value }), random).type;
   }
 
   cas(src: string, key: string, from: Json, to: Json, random: Random): Fields {
-    return this.#store.answer(request(src, { type: "cas", key, from, to }), random);
+    return this.#store.handle(request(src, { type: "cas", key, from, to }), random);
   }
 }
 
-/** A store to which `n0` wrote x = 1, 2 … `last`. */
-function counted(last: number): Clients {
+/** Creates a store in which `n0` has written x = 1, 2, …, `last`. */
+function storeWithWrites(last: number): Clients {
   const clients = new Clients();
   for (let value = 1; value <= last; value++) clients.write("n0", "x", value, OLDEST);
   return clients;
 }
 
-describe("a client that has seen nothing yet", () => {
-  test("reads any of the last 32 states and none before", () => {
+describe("stale reads by a new client", () => {
+  test("reads any of the last 32 states but none older", () => {
     const last = 100;
     const random = seededRandom("1");
     const seen = new Set<Json | undefined>();
-    const clients = counted(last);
-    // The n-th of these clients has seen nothing, either.
+    const clients = storeWithWrites(last);
+    // Use a new client for each read.
     for (let n = 0; n < 900; n++) seen.add(clients.read(`n${n + 1}`, "x", random));
     const kept = Array.from({ length: STATES_KEPT }, (_, ago) => last - ago);
     expect([...seen].toSorted((a, b) => Number(b) - Number(a))).toEqual(kept);
   });
 
-  test("may find nothing where there is something", () => {
-    expect(counted(1).read("n1", "x", OLDEST)).toBeUndefined();
-    expect(counted(1).read("n1", "x", NEWEST)).toBe(1);
+  test("may report an existing key as missing", () => {
+    expect(storeWithWrites(1).read("n1", "x", OLDEST)).toBeUndefined();
+    expect(storeWithWrites(1).read("n1", "x", NEWEST)).toBe(1);
   });
 
-  test("sees all keys as they were", () => {
+  test("reads all keys from a consistent past state", () => {
     const clients = new Clients();
     for (let value = 1; value <= 20; value++) {
       clients.write("n0", "x", value, OLDEST);
       clients.write("n0", "y", value, OLDEST);
     }
-    // State 9 of 40 is the oldest: the fifth x came with it.
+    // The oldest readable state is 9 of 40, created by the fifth write of x.
     expect(clients.read("n1", "x", OLDEST)).toBe(5);
     expect(clients.read("n1", "y", OLDEST)).toBe(4);
   });
 });
 
-describe("a client", () => {
-  test("never goes back", () => {
-    const clients = counted(10);
+describe("per-client ordering", () => {
+  test("never returns an older state than the client has seen", () => {
+    const clients = storeWithWrites(10);
     expect(clients.read("n1", "x", () => 0.5)).toBe(5);
     expect(clients.read("n1", "x", OLDEST)).toBe(5);
     clients.write("n0", "x", 11, OLDEST);
     expect(clients.read("n1", "x", OLDEST)).toBe(5);
   });
 
-  test("sees what it wrote, and all that was written before", () => {
-    const clients = counted(10);
+  test("shows a client its own write and all earlier writes", () => {
+    const clients = storeWithWrites(10);
     clients.write("n1", "y", 1, OLDEST);
     expect(clients.read("n1", "y", OLDEST)).toBe(1);
     expect(clients.read("n1", "x", OLDEST)).toBe(10);
   });
 
-  test("comes to see the newest state by reading", () => {
-    const clients = counted(10);
+  test("reaches the newest state after repeated reads", () => {
+    const clients = storeWithWrites(10);
     const random = seededRandom("1");
     const reads = Array.from({ length: 200 }, () => clients.read("n1", "x", random));
     expect(reads.at(-1)).toBe(10);
   });
 
-  test("that slept for more than 32 changes wakes up in a state that is kept", () => {
-    const clients = counted(10);
+  test("advances a client that is more than 32 changes behind to a retained state", () => {
+    const clients = storeWithWrites(10);
     expect(clients.read("n1", "x", OLDEST)).toBeUndefined();
     for (let value = 11; value <= 100; value++) clients.write("n0", "x", value, OLDEST);
     const random = seededRandom("2");
@@ -103,8 +103,8 @@ describe("a client", () => {
   });
 });
 
-describe("what changes nothing may happen in the past", () => {
-  test("a write of what was there, as in Maelstrom's document", () => {
+describe("operations that change nothing", () => {
+  test("may order a write of an unchanged value in the past, as Maelstrom documents", () => {
     const clients = new Clients();
     clients.write("n1", "x", 1, NEWEST);
     expect(clients.cas("n2", "x", 1, 2, NEWEST)).toEqual({ type: "cas_ok" });
@@ -112,82 +112,84 @@ describe("what changes nothing may happen in the past", () => {
     expect(clients.read("n2", "x", NEWEST)).toBe(2);
   });
 
-  test("a cas from a value to itself", () => {
-    const clients = counted(10);
+  test("may apply a no-op cas to a past state", () => {
+    const clients = storeWithWrites(10);
     expect(clients.cas("n1", "x", 5, 5, () => 0.5)).toEqual({ type: "cas_ok" });
     expect(clients.read("n0", "x", NEWEST)).toBe(10);
   });
 
-  test("a cas that fails", () => {
-    const clients = counted(10);
+  test("may fail a cas against a past state", () => {
+    const clients = storeWithWrites(10);
     expect(clients.cas("n1", "x", 10, 11, OLDEST)).toMatchObject({ code: 20 });
     expect(clients.cas("n1", "x", 10, 11, () => 0.5)).toMatchObject({ code: 22 });
     expect(clients.read("n0", "x", NEWEST)).toBe(10);
   });
 });
 
-describe("what would change the past happens now", () => {
-  test("a cas of an old value fails", () => {
-    const clients = counted(10);
+describe("operations that change the state", () => {
+  test("fails a cas that matches only a past state", () => {
+    const clients = storeWithWrites(10);
     expect(clients.cas("n1", "x", 5, 50, () => 0.5)).toMatchObject({ code: 22 });
-    // It has seen the newest state now.
+    // The failed cas advanced the client to the newest state.
     expect(clients.read("n1", "x", OLDEST)).toBe(10);
   });
 
-  test("a write of an old value comes after the newest", () => {
-    const clients = counted(10);
+  test("applies a write of an earlier value to the newest state", () => {
+    const clients = storeWithWrites(10);
     clients.write("n1", "x", 5, NEWEST);
     expect(clients.read("n0", "x", NEWEST)).toBe(5);
   });
 });
 
-/** What a client wants; which values it writes is settled later, so that no two are equal. */
-interface Wish {
+/** A generated operation. Written values are assigned later so that they are unique. */
+interface PlannedOperation {
   readonly client: string;
   readonly key: string;
   readonly f: "read" | "write" | "cas";
-  /** For cas: how many writes ago its `from` was written. */
+  /** For cas: how many operations ago the `from` value was generated. */
   readonly ago: number;
 }
 
-const anyWish: fc.Arbitrary<Wish> = fc.record({
+const anyOperation: fc.Arbitrary<PlannedOperation> = fc.record({
   client: fc.constantFrom("n0", "n1", "n2"),
   key: fc.constantFrom("x", "y"),
   f: fc.constantFrom("read", "write", "cas"),
   ago: fc.nat({ max: 3 }),
 });
 
-test("all operations have one order, in which each client's own go forward", () => {
+test("produces sequentially consistent histories for random operations", () => {
   fc.assert(
-    fc.property(fc.array(anyWish, { maxLength: 120 }), fc.string(), (wishes, seed) => {
+    fc.property(fc.array(anyOperation, { maxLength: 120 }), fc.string(), (operations, seed) => {
       const clients = new Clients();
       const random = seededRandom(seed);
       const states: ReadonlyMap<string, Json>[] = [new Map()];
       const seen = new Map<string, number>();
-      // As all values differ, what succeeds is a change, and everything else is a look at one key.
-      for (const [n, { client, key, f, ago }] of wishes.entries()) {
+      // Values are unique, so every successful write or cas creates a state. Other operations only
+      // observe one key.
+      for (const [n, { client, key, f, ago }] of operations.entries()) {
         const newest = states.length - 1;
-        let fits: (has: Json | undefined) => boolean;
+        let matches: (value: Json | undefined) => boolean;
         if (f === "read") {
           const read = clients.read(client, key, random);
-          fits = (has) => has === read;
+          matches = (value) => value === read;
         } else {
           const from = n - ago;
-          const answer =
+          const response =
             f === "write"
               ? { type: clients.write(client, key, n, random) }
               : clients.cas(client, key, from, n, random);
-          if (answer.type !== "error") {
+          if (response.type !== "error") {
             if (f === "cas") expect(states[newest]!.get(key)).toBe(from);
             states.push(new Map(states[newest]).set(key, n));
             seen.set(client, states.length - 1);
             continue;
           }
-          const isMissing = "code" in answer && answer.code === 20;
-          fits = (has) => (isMissing ? has === undefined : has !== undefined && has !== from);
+          const isMissing = "code" in response && response.code === 20;
+          matches = (value) =>
+            isMissing ? value === undefined : value !== undefined && value !== from;
         }
         const oldest = Math.max(seen.get(client) ?? 0, newest - STATES_KEPT + 1);
-        const at = states.findIndex((state, number) => number >= oldest && fits(state.get(key)));
+        const at = states.findIndex((state, number) => number >= oldest && matches(state.get(key)));
         expect(at).not.toBe(-1);
         seen.set(client, at);
       }
@@ -196,8 +198,8 @@ test("all operations have one order, in which each client's own go forward", () 
   );
 });
 
-test("keeps little of senders that make up names, and none of them goes back", () => {
-  const clients = counted(10);
+test("keeps reads monotonic after the client table overflows", () => {
+  const clients = storeWithWrites(10);
   expect(clients.read("n1", "x", NEWEST)).toBe(10);
   for (let n = 0; n <= CLIENTS_MAX; n++) clients.read(`made-up-${n}`, "x", OLDEST);
   expect(clients.read("n1", "x", OLDEST)).toBe(10);

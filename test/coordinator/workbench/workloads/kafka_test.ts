@@ -1,5 +1,5 @@
 /**
- * The workload of logs: its verdicts against Maelstrom's, its operations, and its clients.
+ * Tests the kafka workload's generator and client, and compares its verdicts with Maelstrom's.
  *
  * @module
  */
@@ -8,71 +8,65 @@ import type { Content } from "../../../../robots/node/node.ts";
 import type {
   HistoryEvent,
   Json,
-  Judgement,
+  CheckMode,
 } from "../../../../coordinator/workbench/checkers/history.ts";
 import { DEFAULT_PLAN } from "../../../../coordinator/workbench/plan.ts";
 import type { TestPlan } from "../../../../coordinator/workbench/plan.ts";
-import { MalformedAnswer } from "../../../../coordinator/workbench/workload.ts";
+import { MalformedResponseError } from "../../../../coordinator/workbench/workload.ts";
 import { kafka } from "../../../../coordinator/workbench/workloads/kafka.ts";
-import { COMPLAINTS_MAX } from "../../../../coordinator/workbench/workloads/verdicts.ts";
 import { done } from "../checkers/oracle.ts";
 import { perform, workerOf } from "../../../support/perform.ts";
 import { play } from "./play.ts";
-import type { PlainNode } from "./play.ts";
-import { runsOf } from "./recorded.ts";
+import type { StubNode } from "./play.ts";
+import { expectWellFormed, runsOf } from "./recorded.ts";
 import type { Results } from "./recorded.ts";
 
 const PLAN: TestPlan = { ...DEFAULT_PLAN, workload: "kafka", concurrency: 4, maxWritesPerKey: 7 };
 const SEEDS = ["1", "2", "3", "4"];
-const JUDGEMENTS = ["compat", "strict"] as const;
+const MODES = ["compat", "strict"] as const;
 
-describe.each(runsOf("kf-"))("$name", ({ run, theirs }) => {
-  const { valid, results, complaints } = kafka(PLAN).check(run.history);
-  const ours = results as Results;
+describe.each(runsOf("kf-"))("$name", ({ run, expected }) => {
+  const { valid, results, problems } = kafka(PLAN).check(run.history);
+  const actual = results as Results;
 
-  test("has the verdict of the original, or one where that had thrown", () => {
-    if (theirs["error"] !== undefined) {
+  test("matches Maelstrom's verdict, or gives a verdict where Maelstrom threw", () => {
+    if (expected["error"] !== undefined) {
       expect(valid).not.toBe("unknown");
-      expect(ours["remarks"]).not.toEqual([]);
+      expect(actual["remarks"]).not.toEqual([]);
       return;
     }
-    expect(valid).toBe(theirs["valid?"]);
-    expect(ours["error-types"]).toEqual(theirs["error-types"]);
-    expect(ours["bad-error-types"]).toEqual(theirs["bad-error-types"]);
-    for (const name of theirs["error-types"] as string[]) {
-      const [mine, original] = [ours[name] as Results, theirs[name] as Results];
-      expect(mine["count"]).toBe(original["count"]);
-      expect(mine["unseen"]).toEqual(original["unseen"]);
+    expect(valid).toBe(expected["valid?"]);
+    expect(actual["error-types"]).toEqual(expected["error-types"]);
+    expect(actual["bad-error-types"]).toEqual(expected["bad-error-types"]);
+    for (const name of expected["error-types"] as string[]) {
+      const [reported, original] = [actual[name] as Results, expected[name] as Results];
+      expect(reported["count"]).toBe(original["count"]);
+      expect(reported["unseen"]).toEqual(original["unseen"]);
     }
   });
 
-  test("has the worst lag of the original", () => {
-    const lag = theirs["worst-realtime-lag"] as Results | undefined;
+  test("matches Maelstrom's worst real-time lag", () => {
+    const lag = expected["worst-realtime-lag"] as Results | undefined;
     if (lag === undefined) return;
-    const own = ours["worst-realtime-lag"] as Results;
+    const own = actual["worst-realtime-lag"] as Results;
     expect(own["lag"]).toBeCloseTo(lag["lag"] as number, 9);
   });
 
-  test("complains of each anomaly in bounded number, and leads into the history", () => {
-    expect(new Set(complaints.map(({ anomaly }) => anomaly))).toEqual(
-      new Set(ours["bad-error-types"] as string[]),
+  test("reports a bounded number of problems per anomaly with valid history indexes", () => {
+    expect(new Set(problems.map(({ anomaly }) => anomaly))).toEqual(
+      new Set(actual["bad-error-types"] as string[]),
     );
-    for (const { anomaly, what, events } of complaints) {
-      expect(what).not.toMatch(/undefined|NaN|\n/);
-      expect(events.every((at) => run.history[at] !== undefined)).toBe(true);
-      const alike = complaints.filter((other) => other.anomaly === anomaly);
-      expect(alike.length).toBeLessThanOrEqual(COMPLAINTS_MAX + 1);
-    }
+    expectWellFormed(problems, run.history);
   });
 });
 
-describe.each(SEEDS)("operations of seed %s", (seed) => {
-  test.each(JUDGEMENTS)("send unique messages and end when all was polled (%s)", (judgement) => {
+describe.each(SEEDS)("generator with seed %s", (seed) => {
+  test.each(MODES)("sends unique messages and finishes once all are polled (%s)", (judgement) => {
     const plan = { ...PLAN, seed, judgement };
     const workload = kafka(plan);
     const { history, isOver } = play(workload, plan, 3000, logNode());
     expect(isOver).toBe(true);
-    expect(workload.check(history)).toMatchObject({ valid: true, complaints: [] });
+    expect(workload.check(history)).toMatchObject({ valid: true, problems: [] });
     const sent = history.filter(({ f, type }) => f === "send" && type === "invoke");
     const names = sent.map(({ value }) => JSON.stringify(value));
     expect(new Set(names).size).toBe(sent.length);
@@ -90,69 +84,69 @@ test("the same seed gives the same operations", () => {
   expect(one).toEqual(other);
 });
 
-test("the final polls go on for ever when something is lost, and it is named", () => {
+test("reports lost-write and never finishes the final polls when a message is lost", () => {
   const lossy = logNode();
-  const node: PlainNode = (content) => {
-    const answer = lossy(content);
-    if (content.type !== "poll") return answer;
-    const all = Object.entries(answer["msgs"] as Record<string, [number, Json][]>);
+  const node: StubNode = (content) => {
+    const response = lossy(content);
+    if (content.type !== "poll") return response;
+    const all = Object.entries(response["msgs"] as Record<string, [number, Json][]>);
     const kept = all.map(([key, pairs]) => [key, pairs.filter(([offset]) => offset !== 3)]);
-    return { ...answer, msgs: Object.fromEntries(kept) };
+    return { ...response, msgs: Object.fromEntries(kept) };
   };
   const workload = kafka(PLAN);
   const { history, isOver } = play(workload, PLAN, 2000, node);
-  const { valid, complaints } = workload.check(history);
+  const { valid, problems } = workload.check(history);
   expect({ isOver, valid }).toEqual({ isOver: false, valid: false });
-  expect(complaints[0]!.anomaly).toBe("lost-write");
-  expect(complaints[0]!.what).toMatch(
-    /^key "\d+": message 4 at offset 3 was sent \(process \d+ at .* s\) and never polled, though/,
+  expect(problems[0]!.anomaly).toBe("lost-write");
+  expect(problems[0]!.what).toMatch(
+    /^key "\d+": message 4 at offset 3 was sent \(process \d+ at .* s\) but never polled, although/,
   );
 });
 
-describe("what was committed", () => {
-  test("must not go backwards in strict judgement", () => {
-    const { valid, complaints } = judge(
-      listing(() => []),
+describe("committed offsets", () => {
+  test("strict mode rejects committed offsets that move backward", () => {
+    const { valid, problems } = runAndCheck(
+      misreportingNode(() => []),
       "strict",
     );
     expect(valid).toBe(false);
-    const told = complaints.find(({ anomaly }) => anomaly === "committed-backwards")!;
-    expect(told.what).toMatch(/was committed and acknowledged .* the listing showed nothing/);
-    expect(told.events).toHaveLength(2);
+    const problem = problems.find(({ anomaly }) => anomaly === "committed-backwards")!;
+    expect(problem.what).toMatch(/was committed and acknowledged .* the listing showed nothing/);
+    expect(problem.events).toHaveLength(2);
   });
 
-  test("must not be more than what was sent in strict judgement", () => {
-    const { valid, complaints } = judge(
-      listing((key, offset) => [[key, offset + 100]]),
+  test("strict mode rejects committed offsets beyond the last send", () => {
+    const { valid, problems } = runAndCheck(
+      misreportingNode((key, offset) => [[key, offset + 100]]),
       "strict",
     );
     expect(valid).toBe(false);
-    expect(complaints.map(({ anomaly }) => anomaly)).toContain("committed-unsent");
+    expect(problems.map(({ anomaly }) => anomaly)).toContain("committed-unsent");
   });
 
-  test("is not looked at in compat, as in the original", () => {
+  test("compat mode ignores committed offsets, like Maelstrom", () => {
     expect(
-      judge(
-        listing(() => []),
+      runAndCheck(
+        misreportingNode(() => []),
         "compat",
       ).valid,
     ).toBe(true);
     expect(
-      judge(
-        listing((key, offset) => [[key, offset + 100]]),
+      runAndCheck(
+        misreportingNode((key, offset) => [[key, offset + 100]]),
         "compat",
       ).valid,
     ).toBe(true);
   });
 });
 
-describe("a client", () => {
+describe("LogClient", () => {
   const assign = { f: "assign", value: ["a", "b"] };
   const poll = { f: "poll", value: [["poll"]] };
   const send = { f: "send", value: [["send", "a", 1]] };
 
-  test("does what Maelstrom's does in compat: it overlooks what is committed, and commits polls", () => {
-    expect(asked("compat", assign, poll, poll)).toEqual([
+  test("ignores committed offsets and commits after each poll in compat mode", () => {
+    expect(requestsFor("compat", assign, poll, poll)).toEqual([
       { type: "list_committed_offsets", keys: ["a", "b"] },
       { type: "poll", offsets: { a: 0, b: 0 } },
       { type: "commit_offsets", offsets: { a: 7 } },
@@ -161,58 +155,64 @@ describe("a client", () => {
     ]);
   });
 
-  test("goes on behind what is committed in strict judgement", () => {
+  test("resumes after the committed offset in strict mode", () => {
     const listed = { f: "list_committed_offsets", value: ["a", "b"] };
-    expect(asked("strict", listed, assign, poll)).toEqual([
+    expect(requestsFor("strict", listed, assign, poll)).toEqual([
       { type: "list_committed_offsets", keys: ["a", "b"] },
       { type: "poll", offsets: { a: 5, b: 0 } },
     ]);
   });
 
-  test("stays where it is in the keys that it keeps", () => {
+  test("preserves its position in keys that remain assigned", () => {
     const other = { f: "assign", value: ["a", "c"] };
-    expect(asked("strict", assign, poll, other, poll).at(-1)).toEqual({
+    expect(requestsFor("strict", assign, poll, other, poll).at(-1)).toEqual({
       type: "poll",
       offsets: { a: 8, c: 0 },
     });
   });
 
-  test("begins anew when it is told to", () => {
+  test("seeks to offset 0 when assigned from the beginning", () => {
     const again = { ...assign, hint: "from the beginning" };
-    expect(asked("compat", assign, poll, again, poll).at(-2)).toEqual({
+    expect(requestsFor("compat", assign, poll, again, poll).at(-2)).toEqual({
       type: "poll",
       offsets: { a: 0, b: 0 },
     });
   });
 
-  test("takes null for no messages, as Maelstrom's does", () => {
-    const answer = { type: "poll_ok", msgs: { a: null } };
-    expect(perform(clientOf("compat"), poll, () => answer)).toMatchObject({
-      asked: [{ type: "poll" }],
+  test("treats null as an empty message list, like Maelstrom", () => {
+    const response = { type: "poll_ok", msgs: { a: null } };
+    expect(perform(clientOf("compat"), poll, () => response)).toMatchObject({
+      requests: [{ type: "poll" }],
       done: { type: "ok", value: [["poll", { a: [] }]] },
     });
   });
 
-  test("crashes without a word", () => {
-    expect(perform(clientOf("compat"), { f: "crash" }, sameNode)).toEqual({
-      asked: [],
+  test("completes a crash operation without sending a request", () => {
+    expect(perform(clientOf("compat"), { f: "crash" }, stubNode)).toEqual({
+      requests: [],
       done: { type: "info", value: null },
     });
   });
 
   test.each<[string, Content, { f: string; value: Json }]>([
-    ["a poll whose pairs are none", { type: "poll_ok", msgs: { a: [[5]] } }, poll],
-    ["a poll without offsets", { type: "poll_ok", msgs: { a: [["5", 1]] } }, poll],
-    ["a poll that is a list", { type: "poll_ok", msgs: [] }, poll],
+    ["a poll with an incomplete pair", { type: "poll_ok", msgs: { a: [[5]] } }, poll],
+    ["a poll with a string offset", { type: "poll_ok", msgs: { a: [["5", 1]] } }, poll],
+    ["a poll whose msgs is an array", { type: "poll_ok", msgs: [] }, poll],
     ["a send without an offset", { type: "send_ok" }, send],
-    ["a field too many", { type: "send_ok", offset: 1, key: "a" }, send],
-    ["offsets in words", { type: "list_committed_offsets_ok", offsets: { a: "4" } }, assign],
-  ])("does not take %s", (_, answer, ask) => {
-    expect(() => perform(clientOf("compat"), ask, () => answer)).toThrow(MalformedAnswer);
+    ["an extra field", { type: "send_ok", offset: 1, key: "a" }, send],
+    [
+      "a committed offset that is a string",
+      { type: "list_committed_offsets_ok", offsets: { a: "4" } },
+      assign,
+    ],
+  ])("rejects %s", (_, response, invocation) => {
+    expect(() => perform(clientOf("compat"), invocation, () => response)).toThrow(
+      MalformedResponseError,
+    );
   });
 });
 
-test("a poll that a client gives up is named among the causes", () => {
+test("lists a timed-out poll in info-txn-causes", () => {
   const history: HistoryEvent[] = [
     ...done(0, "send", [["send", "a", 1]], [["send", "a", [0, 1]]]),
     ...done(1, "poll", [["poll"]], [["poll", { a: [[0, 1]] }]]),
@@ -225,41 +225,44 @@ test("a poll that a client gives up is named among the causes", () => {
   });
 });
 
-test("a history that nobody can read gives no verdict, and says why", () => {
-  const { valid, complaints } = kafka(PLAN).check(done(0, "send", "nonsense"));
+test("returns unknown with a reason for an invalid history", () => {
+  const { valid, problems } = kafka(PLAN).check(done(0, "send", "nonsense"));
   expect(valid).toBe("unknown");
-  expect(complaints[0]!.what).toContain("cannot read the history");
+  expect(problems[0]!.what).toContain("invalid history");
 });
 
-function judge(node: PlainNode, judgement: Judgement) {
+function runAndCheck(node: StubNode, judgement: CheckMode) {
   const plan = { ...PLAN, judgement };
   const workload = kafka(plan);
   return workload.check(play(workload, plan, 2000, node).history);
 }
 
-/** Lists something else than what is committed. */
-function listing(change: (key: string, offset: number) => [string, number][]): PlainNode {
+/** Creates a node that misreports its committed offsets. */
+function misreportingNode(change: (key: string, offset: number) => [string, number][]): StubNode {
   const node = logNode();
   return (content) => {
-    const answer = node(content);
-    if (content.type !== "list_committed_offsets") return answer;
-    const offsets = Object.entries(answer["offsets"] as Record<string, number>);
+    const response = node(content);
+    if (content.type !== "list_committed_offsets") return response;
+    const offsets = Object.entries(response["offsets"] as Record<string, number>);
     const changed = Object.fromEntries(offsets.flatMap((one) => change(...one)));
-    return { ...answer, offsets: changed };
+    return { ...response, offsets: changed };
   };
 }
 
-function clientOf(judgement: Judgement) {
+function clientOf(judgement: CheckMode) {
   return kafka({ ...PLAN, judgement }).newClient(workerOf());
 }
 
-function asked(judgement: Judgement, ...asks: { f: string; value?: Json; hint?: Json }[]) {
+function requestsFor(
+  judgement: CheckMode,
+  ...invocations: { f: string; value?: Json; hint?: Json }[]
+) {
   const client = clientOf(judgement);
-  return asks.flatMap((ask) => perform(client, ask, sameNode).asked);
+  return invocations.flatMap((invocation) => perform(client, invocation, stubNode).requests);
 }
 
-/** Always gives the same messages. */
-function sameNode({ type }: Content): Content {
+/** Stub node that always returns the same messages. */
+function stubNode({ type }: Content): Content {
   if (type === "list_committed_offsets") return { type: `${type}_ok`, offsets: { a: 4 } };
   if (type === "commit_offsets") return { type: `${type}_ok` };
   const a = [
@@ -269,10 +272,10 @@ function sameNode({ type }: Content): Content {
   return { type: "poll_ok", msgs: { a, b: [] } };
 }
 
-/** How many messages a poll gives of each key. */
+/** Maximum messages per key in a poll response. */
 const POLLED_MAX = 5;
 
-function logNode(): PlainNode {
+function logNode(): StubNode {
   const logs = new Map<string, Json[]>();
   const committed: Record<string, number> = {};
   return (content) => {

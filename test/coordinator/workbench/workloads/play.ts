@@ -1,6 +1,6 @@
 /**
- * A workload against a plain function in place of its nodes: one operation after the other, so whatever
- * such a node does is linearizable.
+ * Runs a workload against an in-memory function instead of nodes. Operations run sequentially, so
+ * there is no concurrency.
  *
  * @module
  */
@@ -17,30 +17,30 @@ import type {
 } from "../../../../coordinator/workbench/workload.ts";
 import { perform, workerOf } from "../../../support/perform.ts";
 
-/** A node in memory: throws for an answer that is an error, which fails the operation. */
-export type PlainNode = (content: Content) => Content;
+/** In-memory node. Throws {@linkcode RejectedError} to fail the operation. */
+export type StubNode = (content: Content) => Content;
 
-/** The operation did not happen. */
-export class Refused extends Error {}
+/** Signals that an operation definitely failed. */
+export class RejectedError extends Error {}
 
-export interface Played {
+export interface PlayResult {
   readonly history: readonly HistoryEvent[];
-  /** Whether all threads came to an end in the final phase. */
+  /** Whether all threads finished the final phase. */
   readonly isOver: boolean;
 }
 
-/** Between two operations. */
+/** Time between operations. */
 const STEP_NS = 10 * NS_PER_MS;
 
-/** The final phase is given up after so many steps: 10 s for each of ten threads. */
+/** Step limit for the final phase, equivalent to 10 s for each of ten threads. */
 const FINAL_STEPS_MAX = 10_000;
 
 export function play(
   workload: Workload,
   { concurrency, seed }: TestPlan,
   count: number,
-  node: PlainNode,
-): Played {
+  node: StubNode,
+): PlayResult {
   const random = seededRandom(seed);
   const history: HistoryEvent[] = [];
   let nowNs = 0;
@@ -50,23 +50,23 @@ export function play(
     isDone: false,
   }));
 
-  /** Whether it found something to do. */
+  /** Advances time and runs the next operation of a random thread, if it has one. */
   const step = (source: OperationGenerator): void => {
     nowNs += STEP_NS;
     const at = randomBelow(random, concurrency);
     const thread = threads[at]!;
     if (thread.isDone) return;
-    const ask = source.next({ ...thread.worker, nowNs }, random);
-    if (ask === "done") thread.isDone = true;
-    if (ask === "later" || ask === "done") return;
-    const { f, value } = ask;
+    const invocation = source.next({ ...thread.worker, nowNs }, random);
+    if (invocation === "done") thread.isDone = true;
+    if (invocation === "later" || invocation === "done") return;
+    const { f, value } = invocation;
     const write = (event: Pick<HistoryEvent, "type" | "value">): void => {
-      const whole = { process: thread.worker.process, f, timeNs: nowNs, ...event };
-      history.push(whole);
-      source.heard?.(whole);
+      const fullEvent = { process: thread.worker.process, f, timeNs: nowNs, ...event };
+      history.push(fullEvent);
+      source.onEvent?.(fullEvent);
     };
     write({ type: "invoke", value });
-    const ended = outcome(thread.client, ask, node);
+    const ended = outcome(thread.client, invocation, node);
     write(ended);
     if (ended.type !== "info") return;
     thread.worker = workerOf(at, { process: thread.worker.process + concurrency });
@@ -83,13 +83,13 @@ export function play(
 
 function outcome(
   client: Client,
-  ask: Invocation,
-  node: PlainNode,
+  invocation: Invocation,
+  node: StubNode,
 ): Pick<HistoryEvent, "type" | "value"> {
   try {
-    return perform(client, ask, node).done;
+    return perform(client, invocation, node).done;
   } catch (error) {
-    if (error instanceof Refused) return { type: "fail", value: ask.value };
+    if (error instanceof RejectedError) return { type: "fail", value: invocation.value };
     throw error;
   }
 }

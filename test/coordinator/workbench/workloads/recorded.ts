@@ -1,19 +1,35 @@
 /**
- * What is compared of Maelstrom's own verdicts on the runs that it recorded.
+ * Helpers for comparing workload results with runs recorded by Maelstrom.
  *
  * @module
  */
-import type { Json } from "../../../../coordinator/workbench/checkers/history.ts";
+import { expect } from "vitest";
+import type { HistoryEvent, Json } from "../../../../coordinator/workbench/checkers/history.ts";
+import type { Anomaly } from "../../../../coordinator/workbench/workload.ts";
+import { PROBLEMS_MAX } from "../../../../coordinator/workbench/workloads/verdicts.ts";
 import { recordedRuns } from "../oracle_runs.ts";
 import type { RecordedRun } from "../oracle_runs.ts";
 
 export type Results = { readonly [key: string]: Json | undefined };
 
-/** The runs of a workload, whose names begin so. */
+/** Returns the recorded runs whose names start with `prefix`. */
 export function runsOf(
   prefix: string,
-): { readonly name: string; readonly run: RecordedRun; readonly theirs: Results }[] {
+): { readonly name: string; readonly run: RecordedRun; readonly expected: Results }[] {
   return recordedRuns()
     .filter(({ name }) => name.startsWith(prefix))
-    .map((run) => ({ name: run.name, run, theirs: run.results.workload as Results }));
+    .map((run) => ({ name: run.name, run, expected: run.results.workload as Results }));
+}
+
+/** Asserts that problems are single lines, have valid history indexes and are limited per anomaly. */
+export function expectWellFormed(
+  problems: readonly Anomaly[],
+  history: readonly HistoryEvent[],
+): void {
+  for (const { anomaly, what, events } of problems) {
+    expect(what).not.toMatch(/undefined|NaN|\n/);
+    expect(events.every((index) => history[index] !== undefined)).toBe(true);
+    const sameAnomaly = problems.filter((other) => other.anomaly === anomaly);
+    expect(sameAnomaly.length).toBeLessThanOrEqual(PROBLEMS_MAX + 1);
+  }
 }

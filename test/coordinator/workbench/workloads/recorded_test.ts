@@ -1,6 +1,6 @@
 /**
- * The verdicts of the small workloads against those of the originals: on whole runs that Maelstrom
- * recorded, and on histories that its checkers judged.
+ * Tests the echo, unique-ids, set and counter verdicts against Maelstrom's, using recorded runs and
+ * standalone histories.
  *
  * @module
  */
@@ -8,7 +8,7 @@ import { describe, expect, test } from "vitest";
 import type { HistoryEvent, Json } from "../../../../coordinator/workbench/checkers/history.ts";
 import { canonical } from "../../../../coordinator/workbench/checkers/json_values.ts";
 import { DEFAULT_PLAN } from "../../../../coordinator/workbench/plan.ts";
-import type { WorkloadMaker } from "../../../../coordinator/workbench/workload.ts";
+import type { WorkloadFactory } from "../../../../coordinator/workbench/workload.ts";
 import { broadcast } from "../../../../coordinator/workbench/workloads/broadcast.ts";
 import { gCounter, pnCounter } from "../../../../coordinator/workbench/workloads/counters.ts";
 import { echo } from "../../../../coordinator/workbench/workloads/echo.ts";
@@ -19,7 +19,7 @@ import { recordedRuns } from "../oracle_runs.ts";
 
 type Results = { readonly [key: string]: Json };
 
-const MAKERS: Readonly<Record<string, WorkloadMaker>> = {
+const FACTORIES: Readonly<Record<string, WorkloadFactory>> = {
   bc: broadcast,
   echo,
   gc: gCounter,
@@ -29,27 +29,27 @@ const MAKERS: Readonly<Record<string, WorkloadMaker>> = {
 };
 
 const runs = recordedRuns().flatMap(({ name, history, results }) => {
-  const maker = MAKERS[name.split("-")[0]!];
-  return maker === undefined
+  const factory = FACTORIES[name.split("-")[0]!];
+  return factory === undefined
     ? []
-    : [{ name, maker, history, recorded: results.workload as Results }];
+    : [{ name, factory, history, recorded: results.workload as Results }];
 });
 
-test("there are runs of the workloads", () => {
+test("loads at least 20 recorded runs", () => {
   expect(runs.length).toBeGreaterThanOrEqual(20);
 });
 
-describe.each(runs)("$name", ({ maker, history, recorded }) => {
-  const { valid, results, complaints } = judge(maker, history);
+describe.each(runs)("$name", ({ factory, history, recorded }) => {
+  const { valid, results, problems } = check(factory, history);
 
-  test("has the results of the original", () => {
+  test("matches Maelstrom's results", () => {
     expect(comparable(results)).toEqual(comparable(recorded));
   });
 
-  test("has complaints where it is not valid, which lead into the history", () => {
+  test("reports problems with valid history indexes unless the run is valid", () => {
     expect(valid).toBe(recorded["valid?"]);
-    expect(complaints.length > 0).toBe(valid !== true);
-    for (const { what, events } of complaints) {
+    expect(problems.length > 0).toBe(valid !== true);
+    for (const { what, events } of problems) {
       expect(what).not.toMatch(/undefined|NaN|\n/);
       expect(events).toEqual(events.toSorted((a, b) => a - b));
       for (const at of events) expect(history[at]).toBeDefined();
@@ -57,42 +57,42 @@ describe.each(runs)("$name", ({ maker, history, recorded }) => {
   });
 });
 
-test.each<[string, (of: string | undefined) => WorkloadMaker]>([
+test.each<[string, (of: string | undefined) => WorkloadFactory]>([
   ["set_full", () => broadcast],
   ["unique_ids", () => uniqueIds],
   ["counter", (of) => (of === "g-counter" ? gCounter : pnCounter)],
-])("histories of %s have the results of the original", (file, makerOf) => {
+])("matches Maelstrom's results for the %s histories", (file, factoryOf) => {
   for (const { id, workload, history, results } of casesOf<Results>(file)) {
-    const ours = judge(makerOf(workload), history).results;
-    const same = Object.fromEntries(Object.keys(results).map((key) => [key, ours[key]!]));
+    const actual = check(factoryOf(workload), history).results;
+    const same = Object.fromEntries(Object.keys(results).map((key) => [key, actual[key]!]));
     expect({ id, ...same }).toEqual({ id, ...results });
   }
 });
 
-function judge(maker: WorkloadMaker, history: readonly HistoryEvent[]) {
-  const { results, ...rest } = maker(DEFAULT_PLAN).check(history);
+function check(factory: WorkloadFactory, history: readonly HistoryEvent[]) {
+  const { results, ...rest } = factory(DEFAULT_PLAN).check(history);
   return { ...rest, results: results as Results };
 }
 
 /**
- * Without what depends on chance: places in a history whose nemesis was left out, the order of echo's
- * errors, and which of equally stale elements come first.
+ * Removes incidental differences: history indexes (shifted by nemesis events), the order of echo
+ * errors and the order of equally stale elements.
  */
 function comparable({ "worst-stale": worstStale, errors, ...rest }: Results): object {
   const stale = (worstStale ?? []) as readonly Results[];
   const wrong = errors as readonly Results[] | null | undefined;
   return {
     ...rest,
-    latencies: stale.map((story) => story["stable-latency"]),
-    keys: stale.map((story) => Object.keys(story).toSorted()),
+    latencies: stale.map((entry) => entry["stable-latency"]),
+    keys: stale.map((entry) => Object.keys(entry).toSorted()),
     worst: stale
-      .filter((story) => story["stable-latency"] !== stale.at(-1)!["stable-latency"])
-      .map(withoutPlaces)
+      .filter((entry) => entry["stable-latency"] !== stale.at(-1)!["stable-latency"])
+      .map(withoutIndexes)
       .toSorted(),
-    errors: wrong?.map(withoutPlaces).toSorted() ?? wrong,
+    errors: wrong?.map(withoutIndexes).toSorted() ?? wrong,
   };
 }
 
-function withoutPlaces(value: Json): string {
+function withoutIndexes(value: Json): string {
   return canonical(value).replaceAll(/"index":\d+,/g, "");
 }

@@ -1,5 +1,5 @@
 /**
- * The register of workloads: every name has its own.
+ * Tests the workload registry.
  *
  * @module
  */
@@ -7,15 +7,15 @@ import { expect, test } from "vitest";
 import { DEFAULT_PLAN, WORKLOADS } from "../../../../coordinator/workbench/plan.ts";
 import { workloadOf } from "../../../../coordinator/workbench/workloads/registry.ts";
 
-test("every name leads to the workload of that name", () => {
+test("resolves every name to the matching workload", () => {
   for (const workload of WORKLOADS)
     expect(workloadOf({ ...DEFAULT_PLAN, workload }).name).toBe(workload);
 });
 
-test("an empty history is judged by all", () => {
+test("every workload can check an empty history", () => {
   for (const workload of WORKLOADS) {
-    const { results, complaints } = workloadOf({ ...DEFAULT_PLAN, workload }).check([]);
+    const { results, problems } = workloadOf({ ...DEFAULT_PLAN, workload }).check([]);
     expect(results).toHaveProperty(["valid?"]);
-    for (const { what } of complaints) expect(what).not.toBe("");
+    for (const { what } of problems) expect(what).not.toBe("");
   }
 });

@@ -1,5 +1,5 @@
 /**
- * What clients of the small workloads are to do: the operations of Maelstrom, in its proportions.
+ * Tests that the echo, unique-ids, set and counter generators match Maelstrom's operation mix.
  *
  * @module
  */
@@ -14,15 +14,17 @@ import { uniqueIds } from "../../../../coordinator/workbench/workloads/unique_id
 import { seededRandom } from "../../../../robots/engine/random.ts";
 import { workerOf } from "../../../support/perform.ts";
 
-const DRAWS = 20_000;
+const SAMPLES = 20_000;
 
-function drawn(workload: Workload, seed = "1"): Invocation[] {
+function generate(workload: Workload, seed = "1"): Invocation[] {
   const source = workload.source();
   const random = seededRandom(seed);
-  return Array.from({ length: DRAWS }, (_, at) => asked(source.next(workerOf(at % 5), random)));
+  return Array.from({ length: SAMPLES }, (_, at) =>
+    asInvocation(source.next(workerOf(at % 5), random)),
+  );
 }
 
-function asked(next: Next): Invocation {
+function asInvocation(next: Next): Invocation {
   if (typeof next === "string") throw new Error(next);
   return next;
 }
@@ -30,74 +32,79 @@ function asked(next: Next): Invocation {
 test.each([
   [broadcast, "broadcast"],
   [gSet, "add"],
-] as const)("half are reads, the others add 0, 1, 2 and so on", (maker, add) => {
-  const asks = drawn(maker(DEFAULT_PLAN));
-  const added = asks.filter(({ f }) => f === add).map(({ value }) => value);
+] as const)("set workloads generate 50% reads and add consecutive integers", (factory, add) => {
+  const invocations = generate(factory(DEFAULT_PLAN));
+  const added = invocations.filter(({ f }) => f === add).map(({ value }) => value);
   expect(added).toEqual(Array.from(added, (_, at) => at));
-  const reads = asks.filter(({ f }) => f === "read");
-  expect(reads.length + added.length).toBe(DRAWS);
-  expect(reads.length / DRAWS).toBeCloseTo(1 / 2, 1);
+  const reads = invocations.filter(({ f }) => f === "read");
+  expect(reads.length + added.length).toBe(SAMPLES);
+  expect(reads.length / SAMPLES).toBeCloseTo(1 / 2, 1);
   expect(reads[0]).toEqual({ f: "read", value: null });
 });
 
 test.each([
   [pnCounter, 1 / 2, [-5, -4, -3, -2, -1, 0, 1, 2, 3, 4]],
   [gCounter, 2 / 3, [0, 1, 2, 3, 4]],
-] as const)("counters read, and add each delta as often as another", (maker, share, deltas) => {
-  const asks = drawn(maker(DEFAULT_PLAN));
-  const added = asks.filter(({ f }) => f === "add").map(({ value }) => value as number);
-  expect(1 - added.length / DRAWS).toBeCloseTo(share, 1);
-  expect([...new Set(added)].toSorted((a, b) => a - b)).toEqual(deltas);
-  for (const delta of deltas) {
-    const times = added.filter((each) => each === delta).length;
-    expect(times / added.length).toBeCloseTo(1 / deltas.length, 1);
-  }
-});
+] as const)(
+  "counter workloads generate reads and uniformly distributed deltas",
+  (factory, share, deltas) => {
+    const invocations = generate(factory(DEFAULT_PLAN));
+    const added = invocations.filter(({ f }) => f === "add").map(({ value }) => value as number);
+    expect(1 - added.length / SAMPLES).toBeCloseTo(share, 1);
+    expect([...new Set(added)].toSorted((a, b) => a - b)).toEqual(deltas);
+    for (const delta of deltas) {
+      const times = added.filter((each) => each === delta).length;
+      expect(times / added.length).toBeCloseTo(1 / deltas.length, 1);
+    }
+  },
+);
 
-test("echo asks for one of 128 payloads", () => {
-  const payloads = new Set(drawn(echo(DEFAULT_PLAN)).map(({ value }) => value));
+test("echo generates 128 distinct payloads", () => {
+  const payloads = new Set(generate(echo(DEFAULT_PLAN)).map(({ value }) => value));
   expect(payloads.size).toBe(128);
   expect(payloads).toContain("Please echo 0");
   expect(payloads).toContain("Please echo 127");
 });
 
-test("ids are generated again and again", () => {
-  const asks = new Set(drawn(uniqueIds(DEFAULT_PLAN)).map((ask) => JSON.stringify(ask)));
-  expect([...asks]).toEqual(['{"f":"generate","value":null}']);
+test("unique-ids produces only generate operations", () => {
+  const invocations = new Set(
+    generate(uniqueIds(DEFAULT_PLAN)).map((invocation) => JSON.stringify(invocation)),
+  );
+  expect([...invocations]).toEqual(['{"f":"generate","value":null}']);
 });
 
-test("the same seed draws the same, and every source counts for itself", () => {
-  for (const maker of [broadcast, echo, gCounter]) {
-    const workload = maker(DEFAULT_PLAN);
-    expect(drawn(workload)).toEqual(drawn(workload));
-    if (maker !== broadcast) expect(drawn(workload)).not.toEqual(drawn(workload, "2"));
+test("generators are deterministic per seed and share no state", () => {
+  for (const factory of [broadcast, echo, gCounter]) {
+    const workload = factory(DEFAULT_PLAN);
+    expect(generate(workload)).toEqual(generate(workload));
+    if (factory !== broadcast) expect(generate(workload)).not.toEqual(generate(workload, "2"));
   }
 });
 
-test("in the end every thread reads once", () => {
+test("the final phase reads once per thread", () => {
   const random = seededRandom("1");
-  for (const maker of [broadcast, gSet, gCounter, pnCounter]) {
-    const source = maker(DEFAULT_PLAN).finalSource!();
+  for (const factory of [broadcast, gSet, gCounter, pnCounter]) {
+    const source = factory(DEFAULT_PLAN).finalSource!();
     const next = (thread: number, process = thread) =>
       source.next(workerOf(thread, { process }), random);
     for (const thread of [0, 1, 2])
       expect(next(thread)).toEqual({ f: "read", value: null, final: true });
-    // A thread whose read stayed open goes on as another process.
+    // A thread does not read again after an indeterminate read gives it a new process.
     expect(next(1, 6)).toBe("done");
     expect(next(0)).toBe("done");
   }
-  for (const maker of [echo, uniqueIds])
-    expect(maker(DEFAULT_PLAN)).not.toHaveProperty("finalSource");
+  for (const factory of [echo, uniqueIds])
+    expect(factory(DEFAULT_PLAN)).not.toHaveProperty("finalSource");
 });
 
-test("broadcast begins with the topology, and its reads alone may be repeated", () => {
+test("broadcast sends the topology first and is the only one with idempotent reads", () => {
   const workload = broadcast({ ...DEFAULT_PLAN, nodes: ["a", "b"], topology: "line" });
-  expect(workload.greeting!()).toEqual({
+  expect(workload.setupRequest!()).toEqual({
     type: "topology",
     topology: { a: ["b"], b: ["a"] },
-    answer: "topology_ok",
+    responseType: "topology_ok",
   });
   expect(workload.idempotent).toEqual(["read"]);
-  for (const maker of [echo, uniqueIds, gSet, gCounter, pnCounter])
-    expect(maker(DEFAULT_PLAN).idempotent).toEqual([]);
+  for (const factory of [echo, uniqueIds, gSet, gCounter, pnCounter])
+    expect(factory(DEFAULT_PLAN).idempotent).toEqual([]);
 });

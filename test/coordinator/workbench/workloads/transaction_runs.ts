@@ -1,77 +1,76 @@
 /**
- * What the tests of both workloads of transactions share: the verdicts on recorded runs, and what holds
- * of all operations.
+ * Test suites and helpers shared by the two transaction workloads.
  *
  * @module
  */
 import { describe, expect, test } from "vitest";
-import type { HistoryEvent, Json } from "../../../../coordinator/workbench/checkers/history.ts";
+import type {
+  CheckMode,
+  HistoryEvent,
+  Json,
+} from "../../../../coordinator/workbench/checkers/history.ts";
 import type { ConsistencyModel } from "../../../../coordinator/workbench/checkers/transactions/models.ts";
 import { DEFAULT_PLAN } from "../../../../coordinator/workbench/plan.ts";
 import type { TestPlan } from "../../../../coordinator/workbench/plan.ts";
-import type { WorkloadMaker } from "../../../../coordinator/workbench/workload.ts";
-import { COMPLAINTS_MAX } from "../../../../coordinator/workbench/workloads/verdicts.ts";
+import type { WorkloadFactory } from "../../../../coordinator/workbench/workload.ts";
+import { perform, type PerformResult, workerOf } from "../../../support/perform.ts";
+import { execute, type Operation } from "../../../workbench/parts/transactions.ts";
 import { play } from "./play.ts";
-import type { PlainNode } from "./play.ts";
-import { runsOf } from "./recorded.ts";
+import type { StubNode } from "./play.ts";
+import { expectWellFormed, runsOf } from "./recorded.ts";
 import type { Results } from "./recorded.ts";
 
-/** A step as it was asked or answered. */
-export type Step = readonly [f: string, key: number, value: Json];
+/** A micro-operation in a request or response. */
+type Step = readonly [f: string, key: number, value: Json];
 
-/** Holds the workload's verdicts on runs to those of Maelstrom. */
+/** Defines tests that compare the workload's verdicts with Maelstrom's on recorded runs. */
 export function testRecorded(
-  maker: WorkloadMaker,
+  factory: WorkloadFactory,
   prefix: string,
   modelsOf: (name: string) => readonly ConsistencyModel[],
 ): void {
-  describe.each(runsOf(prefix))("$name", ({ name, run, theirs }) => {
+  describe.each(runsOf(prefix))("$name", ({ name, run, expected }) => {
     const plan = { ...DEFAULT_PLAN, consistencyModels: modelsOf(name) };
-    const { valid, results, complaints } = maker(plan).check(run.history);
-    const ours = results as Results;
+    const { valid, results, problems } = factory(plan).check(run.history);
+    const actual = results as Results;
 
-    test("has the verdict of the original, with the same anomalies and models", () => {
-      expect(valid).toBe(theirs["valid?"]);
+    test("matches Maelstrom's verdict, anomalies and violated models", () => {
+      expect(valid).toBe(expected["valid?"]);
       for (const field of ["anomaly-types", "not", "also-not"])
-        expect({ [field]: ours[field] }).toEqual({ [field]: theirs[field] ?? [] });
-      const counts = Object.entries((theirs["anomalies"] ?? {}) as Record<string, Json[]>)
-        // Of cycles each of us shows some.
+        expect({ [field]: actual[field] }).toEqual({ [field]: expected[field] ?? [] });
+      const counts = Object.entries((expected["anomalies"] ?? {}) as Record<string, Json[]>)
+        // Skip cycle counts, since each checker reports only a sample of the cycles.
         .filter(([anomaly]) => !/^G(-|0|1c|2)/.test(anomaly))
         .map(([anomaly, cases]) => [anomaly, cases.length]);
-      expect(ours["anomaly-counts"]).toMatchObject(Object.fromEntries(counts));
+      expect(actual["anomaly-counts"]).toMatchObject(Object.fromEntries(counts));
     });
 
-    test("complains of each anomaly in bounded number, and leads into the history", () => {
-      const named = new Set(complaints.map(({ anomaly }) => anomaly));
-      expect([...named].toSorted()).toEqual(ours["anomaly-types"]);
-      for (const { anomaly, what, events } of complaints) {
-        expect(what).not.toMatch(/undefined|NaN|\n/);
-        expect(events.every((at) => run.history[at] !== undefined)).toBe(true);
-        const alike = complaints.filter((other) => other.anomaly === anomaly);
-        expect(alike.length).toBeLessThanOrEqual(COMPLAINTS_MAX + 1);
-      }
+    test("reports a bounded number of problems per anomaly with valid history indexes", () => {
+      const named = new Set(problems.map(({ anomaly }) => anomaly));
+      expect([...named].toSorted()).toEqual(actual["anomaly-types"]);
+      expectWellFormed(problems, run.history);
     });
   });
 }
 
-/** Holds the operations of a workload to what the plan asks of them. */
-export function testOperations(maker: WorkloadMaker, write: string, node: () => PlainNode): void {
+/** Defines tests that check generated transactions against the plan's limits. */
+export function testOperations(factory: WorkloadFactory, write: string): void {
   const plans = ["1", "2", "3", "4"].flatMap((seed): Partial<TestPlan>[] => [
     { seed },
     { seed, keyCount: 1, maxTxnLength: 1, maxWritesPerKey: 1 },
     { seed, keyCount: 3, maxTxnLength: 9, maxWritesPerKey: 5 },
     { seed, keyCount: 100, maxWritesPerKey: 300 },
   ]);
-  test.each(plans)("are as the plan asks: %o", (more) => {
+  test.each(plans)("respects the plan's limits: %o", (more) => {
     const plan: TestPlan = { ...DEFAULT_PLAN, ...more };
-    const workload = maker(plan);
-    const { history } = play(workload, plan, 1000, node());
-    expect(workload.check(history)).toMatchObject({ valid: true, complaints: [] });
-    const asked = history.filter(({ type }) => type === "invoke").map(stepsOf);
+    const workload = factory(plan);
+    const { history } = play(workload, plan, 1000, serialNode());
+    expect(workload.check(history)).toMatchObject({ valid: true, problems: [] });
+    const requested = history.filter(({ type }) => type === "invoke").map(stepsOf);
     const { keyCount = 10, maxTxnLength, maxWritesPerKey } = plan;
-    const lengths = new Set(asked.map(({ length }) => length));
+    const lengths = new Set(requested.map(({ length }) => length));
     expect([Math.min(...lengths), Math.max(...lengths)]).toEqual([1, maxTxnLength]);
-    const steps = asked.flat();
+    const steps = requested.flat();
     expect(new Set(steps.map(([f]) => f))).toEqual(new Set(["r", write]));
     expect(steps.every(([f, , value]) => f === write || value === null)).toBe(true);
     const written = new Map<number, number>();
@@ -84,20 +83,38 @@ export function testOperations(maker: WorkloadMaker, write: string, node: () => 
       if (value === maxWritesPerKey) retired++;
     }
     expect(Math.max(...written.values())).toBeLessThanOrEqual(maxWritesPerKey);
-    // So many keys are in use, and no more are opened than were used up.
+    // There are `keyCount` active keys, and a new key appears only when one is retired.
     const newest = Math.max(...steps.map(([, key]) => key));
     expect(newest).toBeLessThan(keyCount + retired);
     expect(newest).toBeGreaterThanOrEqual(keyCount - 1);
   });
 
-  test("take the last key most often", () => {
+  test("picks keys with a geometric distribution that favors the last key", () => {
     const plan = { ...DEFAULT_PLAN, maxWritesPerKey: 1_000_000 };
-    const { history } = play(maker(plan), plan, 2000, node());
+    const { history } = play(factory(plan), plan, 2000, serialNode());
     const keys = history.filter(({ type }) => type === "invoke").flatMap(stepsOf);
-    const share = (wanted: number) => keys.filter(([, key]) => key === wanted).length / keys.length;
+    const share = (target: number) => keys.filter(([, key]) => key === target).length / keys.length;
     expect(share(9)).toBeCloseTo(1 / 2, 1);
     expect(share(8)).toBeCloseTo(1 / 4, 1);
   });
+}
+
+/** Returns a function that sends `requested` from a new client and responds with the given steps. */
+export function responderFor(factory: WorkloadFactory, requested: Json) {
+  return (txn: Json, judgement: CheckMode = "compat"): PerformResult => {
+    const client = factory({ ...DEFAULT_PLAN, judgement }).newClient(workerOf());
+    return perform(client, { f: "txn", value: requested }, () => ({ type: "txn_ok", txn }));
+  };
+}
+
+/** Creates an in-memory node that executes transactions one at a time. */
+function serialNode(): StubNode {
+  const state = {};
+  return (request) => {
+    const { txn, writes } = execute(request["txn"] as Operation[], state);
+    Object.assign(state, writes);
+    return { type: "txn_ok", txn };
+  };
 }
 
 function stepsOf({ value }: HistoryEvent): readonly Step[] {

@@ -1,22 +1,19 @@
 /**
- * The workload of transactions on registers.
+ * Tests the txn-rw-register workload.
  *
  * @module
  */
 import { describe, expect, test } from "vitest";
-import type { Json, Judgement } from "../../../../coordinator/workbench/checkers/history.ts";
+import type { Json } from "../../../../coordinator/workbench/checkers/history.ts";
 import type { ConsistencyModel } from "../../../../coordinator/workbench/checkers/transactions/models.ts";
 import { DEFAULT_PLAN } from "../../../../coordinator/workbench/plan.ts";
 import type { TestPlan } from "../../../../coordinator/workbench/plan.ts";
-import { MalformedAnswer } from "../../../../coordinator/workbench/workload.ts";
+import { MalformedResponseError } from "../../../../coordinator/workbench/workload.ts";
 import { txnRwRegister } from "../../../../coordinator/workbench/workloads/txn_rw_register.ts";
-import { perform, workerOf } from "../../../support/perform.ts";
 import { done } from "../checkers/oracle.ts";
-import type { PlainNode } from "./play.ts";
-import { testOperations, testRecorded } from "./transaction_runs.ts";
-import type { Step } from "./transaction_runs.ts";
+import { responderFor, testOperations, testRecorded } from "./transaction_runs.ts";
 
-/** The runs' names say what was asked of them. */
+/** Maps the suffix of a run's name to the consistency model it was checked against. */
 const MODELS: readonly (readonly [end: RegExp, model: ConsistencyModel])[] = [
   [/-ru(-lat)?$/, "read-uncommitted"],
   [/-rc(-lat)?$/, "read-committed"],
@@ -26,63 +23,64 @@ const MODELS: readonly (readonly [end: RegExp, model: ConsistencyModel])[] = [
 
 testRecorded(txnRwRegister, "rw-", (name) => [MODELS.find(([end]) => end.test(name))![1]]);
 
-describe("operations", () => {
-  testOperations(txnRwRegister, "w", registerNode);
+describe("generator", () => {
+  testOperations(txnRwRegister, "w");
 });
 
-const ASKED = [
+const REQUESTED = [
   ["r", 1, null],
   ["w", 1, 7],
 ] as const;
+const respondWith = responderFor(txnRwRegister, REQUESTED);
 
-describe("a client", () => {
-  test.each([[null], [5], ["x"], [[1]]])("takes what was read: %j", (read) => {
-    const txn = [["r", 1, read], ASKED[1]];
-    expect(answered(txn).done).toEqual({ type: "ok", value: txn });
+describe("client", () => {
+  test.each([[null], [5], ["x"], [[1]]])("accepts the read value %j", (read) => {
+    const txn = [["r", 1, read], REQUESTED[1]];
+    expect(respondWith(txn).done).toEqual({ type: "ok", value: txn });
   });
 
   test.each<[string, Json]>([
     ["an object", {}],
-    ["a step too many", [...ASKED, ["r", 2, null]]],
-    ["a step that is none", [5, ["w", 1, 7]]],
+    ["an extra step", [...REQUESTED, ["r", 2, null]]],
+    ["a non-array step", [5, ["w", 1, 7]]],
     [
-      "another write",
+      "a changed write value",
       [
         ["r", 1, 5],
         ["w", 1, 8],
       ],
     ],
     [
-      "a write of another key",
+      "a changed write key",
       [
         ["r", 1, 5],
         ["w", 2, 7],
       ],
     ],
     [
-      "a short read",
+      "a read without a value",
       [
         ["r", 1],
         ["w", 1, 7],
       ],
     ],
-  ])("does not take %s", (_, txn) => {
-    expect(() => answered(txn, "strict")).toThrow(MalformedAnswer);
+  ])("rejects %s in strict mode", (_, txn) => {
+    expect(() => respondWith(txn, "strict")).toThrow(MalformedResponseError);
   });
 
   test.each<[string, Json, boolean]>([
-    ["steps in another order", [ASKED[1], ["r", 1, 7]], true],
-    ["another transaction", [["w", 2, "x"]], true],
-    ["a step of another kind", [["append", 1, 7]], false],
-    ["a short step", [["r", 1]], false],
+    ["reordered steps", [REQUESTED[1], ["r", 1, 7]], true],
+    ["a different transaction", [["w", 2, "x"]], true],
+    ["an unknown step type", [["append", 1, 7]], false],
+    ["a step without a value", [["r", 1]], false],
     ["an object", {}, false],
-  ])("is given %s: Maelstrom looks at the form only, and so does compat", (_, txn, taken) => {
-    if (taken) expect(answered(txn).done).toEqual({ type: "ok", value: txn });
-    else expect(() => answered(txn)).toThrow(MalformedAnswer);
+  ])("validates only the format in compat mode: %s", (_, txn, isAccepted) => {
+    if (isAccepted) expect(respondWith(txn).done).toEqual({ type: "ok", value: txn });
+    else expect(() => respondWith(txn)).toThrow(MalformedResponseError);
   });
 });
 
-test("what nobody wrote is overlooked in compat and told in strict judgement", () => {
+test("reports a read of an unwritten value only in strict mode", () => {
   const history = [
     ...done(0, "txn", [["w", 1, 7]]),
     ...done(1, "txn", [["r", 1, null]], [["r", 1, 7]]),
@@ -92,30 +90,13 @@ test("what nobody wrote is overlooked in compat and told in strict judgement", (
   expect(txnRwRegister(plan).check(history).valid).toBe(true);
   const strict = txnRwRegister({ ...plan, judgement: "strict" }).check(history);
   expect(strict.valid).toBe(false);
-  expect(strict.complaints).toEqual([
+  expect(strict.problems).toEqual([
     {
       anomaly: "unwritten-value",
       what:
-        "T2 read 5 of key 2, but no transaction ever wrote that. " +
+        "T2 read 5 from key 2, but no transaction wrote that value. " +
         "[T2: process 2, events 4 to 5]",
       events: [5],
     },
   ]);
 });
-
-function answered(txn: Json, judgement: Judgement = "compat") {
-  const client = txnRwRegister({ ...DEFAULT_PLAN, judgement }).newClient(workerOf());
-  return perform(client, { f: "txn", value: ASKED }, () => ({ type: "txn_ok", txn }));
-}
-
-function registerNode(): PlainNode {
-  const registers = new Map<number, Json>();
-  return ({ txn }) => {
-    const steps = (txn as readonly Step[]).map(([f, key, value]) => {
-      if (f === "r") return [f, key, registers.get(key) ?? null];
-      registers.set(key, value);
-      return [f, key, value];
-    });
-    return { type: "txn_ok", txn: steps };
-  };
-}

@@ -1,5 +1,5 @@
 /**
- * Committed offsets: they do not go back, and do not run ahead.
+ * Tests that committed offsets neither regress nor exceed the log.
  *
  * @module
  */
@@ -22,56 +22,58 @@ const committed = (offset: number, process = 1) => done(process, "commit_offsets
 const listed = (offset: number | undefined, process = 2) =>
   done(process, "list_committed_offsets", ["k"], offset === undefined ? {} : { k: offset });
 
-function found(...history: readonly HistoryEvent[][]): readonly string[] {
+function strictErrors(...history: readonly HistoryEvent[][]): readonly string[] {
   const all = [...SENT, ...READ, ...history.flat()];
   expect(kafka(all, "compat").errorTypes).toEqual([]);
   return kafka(all, "strict").badErrorTypes;
 }
 
-test("a listing shows what was committed, or what still may be", () => {
-  expect(found(committed(3), listed(3))).toEqual([]);
-  expect(found(listed(undefined), committed(3), listed(3))).toEqual([]);
+test("accepts listed offsets from acknowledged, pending and indeterminate commits", () => {
+  expect(strictErrors(committed(3), listed(3))).toEqual([]);
+  expect(strictErrors(listed(undefined), committed(3), listed(3))).toEqual([]);
   const [begin, end] = committed(5);
-  expect(found(committed(3), [begin!], listed(3), listed(5), [end!])).toEqual([]);
-  expect(found(done(1, "commit_offsets", { k: 5 }, { k: 5 }, "info"), listed(5))).toEqual([]);
+  expect(strictErrors(committed(3), [begin!], listed(3), listed(5), [end!])).toEqual([]);
+  expect(strictErrors(done(1, "commit_offsets", { k: 5 }, { k: 5 }, "info"), listed(5))).toEqual(
+    [],
+  );
 });
 
-test("a listing below what was acknowledged goes backwards, and the finding says from where", () => {
+test("reports committed-backwards for a listed offset below an acknowledged commit", () => {
   const history = [...SENT, ...READ, ...committed(5), ...listed(3)];
   expect(kafka(history, "strict").anomalies["committed-backwards"]?.shown).toEqual([
     { key: "k", operations: [19, 21], offsets: [5, 3] },
   ]);
-  expect(found(committed(3), committed(5), listed(3))).toEqual(["committed-backwards"]);
-  expect(found(committed(3), listed(undefined))).toEqual(["committed-backwards"]);
+  expect(strictErrors(committed(3), committed(5), listed(3))).toEqual(["committed-backwards"]);
+  expect(strictErrors(committed(3), listed(undefined))).toEqual(["committed-backwards"]);
 });
 
-test("a server may keep the newest commit or the greatest", () => {
-  expect(found(committed(5), committed(3), listed(3))).toEqual([]);
-  expect(found(committed(5), committed(3), listed(5))).toEqual([]);
-  expect(found(committed(5), committed(3), listed(4))).toEqual(["committed-backwards"]);
-  expect(found(committed(5), listed(3), committed(3))).toEqual(["committed-backwards"]);
-  const refused = done(1, "commit_offsets", { k: 3 }, { k: 3 }, "fail");
-  expect(found(committed(5), refused, listed(3))).toEqual(["committed-backwards"]);
+test("accepts either the latest or the highest committed offset", () => {
+  expect(strictErrors(committed(5), committed(3), listed(3))).toEqual([]);
+  expect(strictErrors(committed(5), committed(3), listed(5))).toEqual([]);
+  expect(strictErrors(committed(5), committed(3), listed(4))).toEqual(["committed-backwards"]);
+  expect(strictErrors(committed(5), listed(3), committed(3))).toEqual(["committed-backwards"]);
+  const failed = done(1, "commit_offsets", { k: 3 }, { k: 3 }, "fail");
+  expect(strictErrors(committed(5), failed, listed(3))).toEqual(["committed-backwards"]);
 });
 
-test("a listing above all that was sent is wrong", () => {
+test("reports committed-unsent for a listed offset beyond all sent messages", () => {
   const history = [...SENT, ...READ, ...committed(5), ...listed(9)];
   expect(kafka(history, "strict").anomalies["committed-unsent"]?.shown).toEqual([
     { key: "k", operations: [21], offsets: [9, 7] },
   ]);
-  expect(found(listed(8))).toEqual(["committed-unsent"]);
-  // Somebody asked for it.
-  expect(found(committed(12), listed(12))).toEqual([]);
-  // Nothing is committed, and the client begins at 0 anyway.
+  expect(strictErrors(listed(8))).toEqual(["committed-unsent"]);
+  // Valid, because a client explicitly committed this offset.
+  expect(strictErrors(committed(12), listed(12))).toEqual([]);
+  // Offset 0 is valid without a commit, because clients start there anyway.
   const elsewhere = done(2, "list_committed_offsets", ["l"], { l: 0 });
-  expect(found(elsewhere)).toEqual([]);
+  expect(strictErrors(elsewhere)).toEqual([]);
 });
 
-test("an unanswered poll may have committed what an unanswered send had put there", () => {
+test("allows an unobserved offset only after both an indeterminate send and an indeterminate poll", () => {
   const send: Json = [["send", "k", "x"]];
-  const blindSend = done(3, "send", send, send, "info");
-  const blindPoll = done(4, "poll", [["poll"]], [["poll"]], "info");
-  expect(found(blindSend, blindPoll, listed(9))).toEqual([]);
-  expect(found(blindSend, listed(9))).toEqual(["committed-unsent"]);
-  expect(found(blindPoll, listed(9))).toEqual(["committed-unsent"]);
+  const infoSend = done(3, "send", send, send, "info");
+  const infoPoll = done(4, "poll", [["poll"]], [["poll"]], "info");
+  expect(strictErrors(infoSend, infoPoll, listed(9))).toEqual([]);
+  expect(strictErrors(infoSend, listed(9))).toEqual(["committed-unsent"]);
+  expect(strictErrors(infoPoll, listed(9))).toEqual(["committed-unsent"]);
 });

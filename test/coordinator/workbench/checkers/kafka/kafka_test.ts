@@ -1,5 +1,5 @@
 /**
- * Logs like Kafka's against the original's verdicts, and each anomaly by itself.
+ * Tests the Kafka checker against Jepsen's recorded verdicts and on each anomaly.
  *
  * @module
  */
@@ -7,12 +7,12 @@ import { expect, test } from "vitest";
 import type {
   HistoryEvent,
   Json,
-  Judgement,
+  CheckMode,
 } from "../../../../../coordinator/workbench/checkers/history.ts";
 import { kafka } from "../../../../../coordinator/workbench/checkers/kafka/kafka.ts";
 import { casesOf, done, tally } from "../oracle.ts";
 
-interface Original {
+interface ReferenceResult {
   readonly valid: boolean | "error";
   readonly error?: string;
   readonly error_types: readonly string[];
@@ -27,25 +27,25 @@ const unsent = (value: Json, type: "fail" | "info", process = 0) =>
 const polled = (pairs: readonly Json[], process = 9, key = "k") =>
   done(process, "poll", [["poll"]], [["poll", { [key]: pairs }]]);
 const assigned = (keys: readonly string[], process = 9) => done(process, "assign", keys);
-/** Offsets are the places of the letters. */
+/** Converts letters to [offset, letter] pairs, using the alphabet position as the offset. */
 const letters = (text: string): Json[] =>
   text.split("").map((letter) => ["abcdefgh".indexOf(letter), letter]);
 const allSent = (text: string) =>
   letters(text).flatMap((pair) => sent((pair as Json[])[1]!, (pair as number[])[0]!));
 
-function errors(judgement: Judgement, ...history: readonly HistoryEvent[][]): string[] {
-  const { errorTypes, badErrorTypes, valid } = kafka(history.flat(), judgement);
+function errors(mode: CheckMode, ...history: readonly HistoryEvent[][]): string[] {
+  const { errorTypes, badErrorTypes, valid } = kafka(history.flat(), mode);
   expect(valid).toBe(badErrorTypes.length === 0);
   return [...errorTypes];
 }
 
-test("names what the original names in all recorded histories, as often, and gives its verdict", () => {
-  const cases = casesOf<Original>("kafka");
+test("matches Jepsen's verdicts and anomaly counts on all recorded histories", () => {
+  const cases = casesOf<ReferenceResult>("kafka");
   expect(cases).toHaveLength(125);
   for (const { id, results, history } of cases) {
     if (results.valid === "error") continue;
     const { valid, errorTypes, badErrorTypes, anomalies, remarks } = kafka(history, "compat");
-    // It counts unseen messages once; ours is a case a key.
+    // Jepsen counts unseen once per history, whereas this checker counts it once per key.
     const counts = Object.entries(anomalies).map(([name, { count }]) => [
       name,
       name === "unseen" ? 1 : count,
@@ -61,15 +61,15 @@ test("names what the original names in all recorded histories, as often, and giv
   }
 });
 
-test("where the original threw it says why, and judges all the same", () => {
+test("returns a verdict and a remark for histories on which Jepsen throws", () => {
   const verdicts: string[] = [];
-  for (const { results, history } of casesOf<Original>("kafka")) {
+  for (const { results, history } of casesOf<ReferenceResult>("kafka")) {
     if (results.valid !== "error") continue;
     const { valid, errorTypes, remarks } = kafka(history, "compat");
     expect(results.error).toContain("IndexOutOfBoundsException");
     expect(remarks).toEqual([
       expect.stringMatching(
-        /^the original throws, as polls have answered for "\d+"(, "\d+")* and never/,
+        /^Jepsen's checker would throw because all polls of "\d+"(, "\d+")* were empty/,
       ),
     ]);
     verdicts.push(`${valid}: ${errorTypes.join(" ")}`);
@@ -83,9 +83,9 @@ test("where the original threw it says why, and judges all the same", () => {
   });
 });
 
-test("strict finds more skips where an empty poll had hidden them, and turns no verdict for that", () => {
+test("strict mode finds skips hidden by empty polls without changing any recorded verdict", () => {
   const more: string[] = [];
-  for (const { source, history } of casesOf<Original>("kafka")) {
+  for (const { source, history } of casesOf<ReferenceResult>("kafka")) {
     const compat = kafka(history, "compat");
     const strict = kafka(history, "strict");
     for (const [name, { count }] of Object.entries(strict.anomalies))
@@ -95,7 +95,7 @@ test("strict finds more skips where an empty poll had hidden them, and turns no 
   expect(tally(more)).toEqual({ "dup poll-skip": 1, "lose poll-skip": 1, "rndmut poll-skip": 1 });
 });
 
-test("a message before one that was read is lost when nobody read it", () => {
+test("reports lost-write for an unread message that precedes a polled one", () => {
   const history = [allSent("abc"), polled(letters("a"), 8), polled(letters("c"))].flat();
   const { anomalies, badErrorTypes } = kafka(history, "compat");
   expect(badErrorTypes).toEqual(["lost-write", "unseen"]);
@@ -105,19 +105,19 @@ test("a message before one that was read is lost when nobody read it", () => {
   expect(anomalies["unseen"]?.shown).toEqual([{ key: "k", operations: [3], values: ["b"] }]);
 });
 
-test("an acknowledged message that no poll reaches is unseen, an uncertain one is not", () => {
+test("reports unseen for an unread ok send but not for an indeterminate one", () => {
   expect(errors("compat", allSent("ab"), polled(letters("a")))).toEqual(["unseen"]);
   expect(errors("compat", allSent("a"), unsent("b", "info"), polled(letters("a")))).toEqual([]);
 });
 
-test("two messages at one offset are inconsistent, whoever tells", () => {
-  const told = [sent("a", 0), sent("b", 0, 1), polled(letters("a"))].flat();
-  const { errorTypes, anomalies } = kafka(told, "compat");
+test("reports inconsistent-offsets for two messages at one offset", () => {
+  const history = [sent("a", 0), sent("b", 0, 1), polled(letters("a"))].flat();
+  const { errorTypes, anomalies } = kafka(history, "compat");
   expect(errorTypes).toContain("inconsistent-offsets");
   expect(anomalies["inconsistent-offsets"]?.shown).toEqual([
     { key: "k", values: ["a", "b"], offsets: [0], operations: [1, 3, 5] },
   ]);
-  // Keys are logs of their own.
+  // Each key has its own log.
   expect(
     errors(
       "compat",
@@ -129,7 +129,7 @@ test("two messages at one offset are inconsistent, whoever tells", () => {
   ).toEqual([]);
 });
 
-test("a message at two offsets is a duplicate", () => {
+test("reports duplicate for one message at two offsets", () => {
   const { anomalies, badErrorTypes } = kafka([...sent("a", 0), ...polled([[3, "a"]])], "compat");
   expect(badErrorTypes).toEqual(["duplicate"]);
   expect(anomalies["duplicate"]?.shown).toEqual([
@@ -137,7 +137,7 @@ test("a message at two offsets is a duplicate", () => {
   ]);
 });
 
-test("a poll that leaves out what is known to be there skips, and one that goes back is nonmonotonic", () => {
+test("reports skips and nonmonotonic order within a poll", () => {
   const all = [allSent("abcd"), polled(letters("abcd"), 8)];
   const { anomalies } = kafka([...all, polled(letters("ad"))].flat(), "compat");
   expect(Object.keys(anomalies)).toEqual(["int-poll-skip"]);
@@ -148,7 +148,7 @@ test("a poll that leaves out what is known to be there skips, and one that goes 
   expect(errors("compat", ...all, polled(letters("aa")))).toEqual(["int-nonmonotonic-poll"]);
 });
 
-test("so for the polls of a process, one after another, until it follows other keys", () => {
+test("reports skips and nonmonotonic order across polls unless the key was unassigned", () => {
   const all = [allSent("abcd"), polled(letters("abcd"), 8)];
   const skip = [...all, polled(letters("a")), polled(letters("c"))];
   expect(errors("compat", ...skip)).toEqual(["poll-skip"]);
@@ -163,7 +163,7 @@ test("so for the polls of a process, one after another, until it follows other k
   expect(back(done(9, "assign", ["l"], ["l"], "fail"))).toEqual(["nonmonotonic-poll"]);
 });
 
-test("an empty poll hides a skip from the original, and not from strict", () => {
+test("detects a skip across an empty poll in strict mode only", () => {
   const history = [
     allSent("abc"),
     polled(letters("abc"), 8),
@@ -175,7 +175,7 @@ test("an empty poll hides a skip from the original, and not from strict", () => 
   expect(errors("strict", ...history)).toEqual(["poll-skip"]);
 });
 
-test("gaps between offsets are no fault", () => {
+test("allows gaps between offsets", () => {
   const history = [
     sent("a", 3),
     sent("b", 70),
@@ -187,11 +187,11 @@ test("gaps between offsets are no fault", () => {
   expect(errors("strict", ...history)).toEqual([]);
 });
 
-test("sends of a process must advance, those of one operation, too, but may have others between them", () => {
+test("requires increasing send offsets per process but allows interleaved sends", () => {
   expect(
     errors(
       "compat",
-      both(1, 0),
+      sendTwo(1, 0),
       polled([
         [0, "c"],
         [1, "a"],
@@ -199,7 +199,7 @@ test("sends of a process must advance, those of one operation, too, but may have
     ),
   ).toEqual(["int-nonmonotonic-send"]);
   const between = [
-    both(0, 2),
+    sendTwo(0, 2),
     sent("b", 1, 1),
     polled([
       [0, "a"],
@@ -223,20 +223,20 @@ test("sends of a process must advance, those of one operation, too, but may have
   expect(errors("strict", ...apart(assigned(["l"], 0)))).toEqual(["nonmonotonic-send"]);
 });
 
-test("a message whose sending failed must not be read", () => {
+test("reports G1a when a failed send is polled", () => {
   const history = [unsent("a", "fail"), polled(letters("a"))].flat();
   const { badErrorTypes, anomalies } = kafka(history, "compat");
   expect(badErrorTypes).toEqual(["G1a"]);
   expect(anomalies["G1a"]?.shown).toEqual([{ key: "k", operations: [1, 3], values: ["a"] }]);
 });
 
-test("an operation must not poll what it sends itself", () => {
+test("reports precommitted-read when a transaction polls its own send", () => {
   expect(errors("compat", txn(0, "a", letters("a")), polled(letters("a")))).toEqual([
     "precommitted-read",
   ]);
 });
 
-test("information must not flow in a circle", () => {
+test("reports G1c when two transactions poll each other's sends", () => {
   const [firstBegin, firstEnd] = txn(0, "a", letters("b"));
   const [secondBegin, secondEnd] = txn(1, "b", letters("a"));
   expect(errors("compat", [firstBegin!, secondBegin!, firstEnd!, secondEnd!])).toEqual([
@@ -245,7 +245,7 @@ test("information must not flow in a circle", () => {
   ]);
 });
 
-test("nothing is read before its sending begins", () => {
+test("reports G1c-realtime when a poll completes before the send is invoked", () => {
   const { badErrorTypes, anomalies } = kafka([...polled(letters("a")), ...allSent("a")], "compat");
   expect(badErrorTypes).toEqual(["G1c-realtime", "strong-PL-2-cycle-exists"]);
   expect(anomalies["G1c-realtime"]?.shown).toEqual([
@@ -255,37 +255,37 @@ test("nothing is read before its sending begins", () => {
   expect(errors("compat", [begin!], allSent("a"), [end!])).toEqual([]);
 });
 
-test("a message that nobody sent is a phantom, where the original throws", () => {
+test("reports phantom for a message that was never sent", () => {
   const { valid, badErrorTypes, remarks } = kafka(
     [...allSent("a"), ...polled(letters("ab"))],
     "compat",
   );
   expect([valid, badErrorTypes]).toEqual([false, ["phantom"]]);
   expect(remarks).toEqual([
-    "the original throws because a poll has read a message that nobody sent: that is a fault",
+    "Jepsen's checker would throw because a poll returned a message that was never sent; this is an anomaly",
   ]);
 });
 
-test("a key that answers with nothing is no fault, where the original throws", () => {
+test("accepts a key whose polls are all empty, although Jepsen throws", () => {
   const history = [...allSent("a"), ...polled(letters("a")), ...polled([], 9, "l")];
   const { valid, remarks } = kafka(history, "compat");
   expect(valid).toBe(true);
   expect(remarks).toEqual([
-    'the original throws, as polls have answered for "l" and never with a message: that is no fault',
+    'Jepsen\'s checker would throw because all polls of "l" were empty; this is not an anomaly',
   ]);
 });
 
-test("an uncertain send counts when its message is read, and one without an offset, too", () => {
+test("accepts polls of indeterminate sends and of sends without an offset", () => {
   expect(errors("compat", unsent("a", "info"), allSent("b"), polled(letters("ab")))).toEqual([]);
   expect(errors("compat", sent("a", null), polled([[5, "a"]]))).toEqual([]);
-  // Read by one, passed over by another: it is there.
+  // Polling the indeterminate send proves that it is in the log.
   const passed = [unsent("a", "info"), sent("b", 1), polled(letters("a")), polled(letters("b"))];
   expect(errors("compat", ...passed)).toEqual([]);
 });
 
-test("what failed tells nothing of the log, and moves nobody", () => {
-  const refused = done(0, "send", [["send", "k", "x"]], [["send", "k", [0, "x"]]], "fail");
-  expect(errors("compat", refused, allSent("a"), polled(letters("a")))).toEqual([]);
+test("failed sends do not add log entries and failed polls do not advance the consumer", () => {
+  const failed = done(0, "send", [["send", "k", "x"]], [["send", "k", [0, "x"]]], "fail");
+  expect(errors("compat", failed, allSent("a"), polled(letters("a")))).toEqual([]);
   const missed = done(9, "poll", [["poll"]], [["poll", { k: letters("b") }]], "fail");
   const again = [allSent("ab"), polled(letters("a")), missed, polled(letters("b"))];
   expect(errors("compat", ...again)).toEqual([]);
@@ -293,17 +293,17 @@ test("what failed tells nothing of the log, and moves nobody", () => {
   expect(errors("compat", ...retried)).toEqual(["G1a"]);
 });
 
-test("an uncertain operation has happened as a whole, or may not have happened", () => {
-  const two = done(0, "send", [], [...(both(0, 1)[1]!.value as Json[])], "info");
+test("treats an indeterminate operation as committed only if an ok poll read part of it", () => {
+  const two = done(0, "send", [], [...(sendTwo(0, 1)[1]!.value as Json[])], "info");
   expect(errors("compat", two, polled([[1, "c"]]))).toEqual(["lost-write"]);
-  const glimpsed = done(8, "poll", [["poll"]], [["poll", { k: letters("a") }]], "fail");
+  const failedPoll = done(8, "poll", [["poll"]], [["poll", { k: letters("a") }]], "fail");
   expect(
-    errors("compat", unsent("a", "info"), glimpsed, sent("b", 1), polled(letters("b"))),
+    errors("compat", unsent("a", "info"), failedPoll, sent("b", 1), polled(letters("b"))),
   ).toEqual([]);
 });
 
-test("offsets below 0 are overlooked", () => {
-  const told = [
+test("ignores negative offsets", () => {
+  const history = [
     sent("a", -1),
     sent("b", -1, 1),
     polled([
@@ -311,20 +311,20 @@ test("offsets below 0 are overlooked", () => {
       [6, "b"],
     ]),
   ];
-  expect(errors("compat", ...told)).toEqual([]);
+  expect(errors("compat", ...history)).toEqual([]);
 });
 
-test("a history in which nothing follows anything fails in the original, and is unknown in strict", () => {
+test("a history without dependencies is invalid in compat mode and unknown in strict mode", () => {
   const history = sent("a", 0).slice(0, 1);
   expect(errors("compat", history)).toEqual(["empty-transaction-graph"]);
   expect(kafka(history, "strict")).toMatchObject({
     valid: "unknown",
-    remarks: ["no poll has read anything"],
+    remarks: ["no poll returned any messages"],
   });
   expect(kafka([], "compat").valid).toBe(true);
 });
 
-test("findings are counted, and not all shown", () => {
+test("counts all anomalies but lists at most 32", () => {
   const history = [
     allSent("a"),
     Array.from({ length: 50 }, () => polled(letters("a"))).flat(),
@@ -333,7 +333,7 @@ test("findings are counted, and not all shown", () => {
   expect([count, shown.length]).toEqual([49, 32]);
 });
 
-test("refuses values of another form", () => {
+test("throws on malformed operation values", () => {
   const bad: [string, Json][] = [
     ["poll", "all"],
     ["poll", [["poll", { k: 3 }]]],
@@ -345,12 +345,12 @@ test("refuses values of another form", () => {
   ];
   for (const [f, value] of bad)
     expect(() => kafka(done(0, f, value), "compat")).toThrow(
-      "cannot read the history because a log needs",
+      "invalid history at event 1: expected",
     );
 });
 
 /** Two sends in one operation. */
-function both(first: number, second: number): HistoryEvent[] {
+function sendTwo(first: number, second: number): HistoryEvent[] {
   return done(
     0,
     "send",
@@ -365,7 +365,7 @@ function both(first: number, second: number): HistoryEvent[] {
   );
 }
 
-/** Sends at its place in the alphabet, and polls. */
+/** Builds a transaction that sends `value` at its alphabet position and polls `seen`. */
 function txn(process: number, value: string, seen: Json[]): HistoryEvent[] {
   return done(
     process,

@@ -1,5 +1,5 @@
 /**
- * Logs that are right: whatever clients do with them, no checker objects.
+ * Tests that the Kafka checker has no false positives on a correct log.
  *
  * @module
  */
@@ -9,9 +9,18 @@ import type { HistoryEvent, Json } from "../../../../../coordinator/workbench/ch
 import { kafka } from "../../../../../coordinator/workbench/checkers/kafka/kafka.ts";
 import { done } from "../oracle.ts";
 
-test("what a correct log answers is valid in both modes", () => {
+test("accepts histories from a correct log in both modes", () => {
   const step = fc.record({
-    kind: fc.constantFrom("send", "unsure", "fail", "poll", "assign", "commit", "list", "crash"),
+    kind: fc.constantFrom(
+      "send",
+      "indeterminate",
+      "fail",
+      "poll",
+      "assign",
+      "commit",
+      "list",
+      "crash",
+    ),
     client: fc.nat(2),
     key: fc.constantFrom("k", "l"),
     size: fc.nat(3),
@@ -37,7 +46,10 @@ interface Step {
   readonly gap: number;
 }
 
-/** Clients poll where they were, or from what is committed; in the end one reads everything. */
+/**
+ * Simulates clients that poll from their last or committed offset, followed by a final poll of
+ * everything.
+ */
 function correctHistory(steps: readonly Step[]): HistoryEvent[] {
   const logs = new Map<string, [number, number][]>([
     ["k", []],
@@ -51,11 +63,11 @@ function correctHistory(steps: readonly Step[]): HistoryEvent[] {
     const log = logs.get(key)!;
     const offset = (log.at(-1)?.[0] ?? -1) + gap;
     const step = ["send", key, value];
-    if (kind === "send" || (kind === "unsure" && gap > 1)) log.push([offset, value]);
+    if (kind === "send" || (kind === "indeterminate" && gap > 1)) log.push([offset, value]);
     if (kind === "send")
       history.push(...done(process, "send", [step], [["send", key, [offset, value]]]));
     if (kind === "fail") history.push(...done(process, "send", [step], [step], "fail"));
-    if (kind === "unsure") history.push(...done(process, "send", [step], [step], "info"));
+    if (kind === "indeterminate") history.push(...done(process, "send", [step], [step], "info"));
     if (kind === "assign") {
       history.push(...done(process, "assign", [key]));
       at.clear();
@@ -63,27 +75,28 @@ function correctHistory(steps: readonly Step[]): HistoryEvent[] {
     }
     if (kind === "poll") {
       const seen: Record<string, Json> = {};
-      for (const [one, from] of at) {
+      for (const [logKey, from] of at) {
         const messages = logs
-          .get(one)!
-          .filter(([place]) => place >= from)
+          .get(logKey)!
+          .filter(([position]) => position >= from)
           .slice(0, size);
-        seen[one] = messages;
+        seen[logKey] = messages;
         const last = messages.at(-1)?.[0];
-        if (last !== undefined) at.set(one, last + 1);
+        if (last !== undefined) at.set(logKey, last + 1);
       }
       history.push(...done(process, "poll", [["poll"]], [["poll", seen]]));
     }
     if (kind === "commit") {
-      const offsets = Object.fromEntries([...at].map(([one, next]) => [one, next - 1]));
+      const offsets = Object.fromEntries([...at].map(([logKey, next]) => [logKey, next - 1]));
       history.push(...done(process, "commit_offsets", offsets));
-      for (const [one, next] of at) committed.set(one, Math.max(committed.get(one) ?? 0, next - 1));
+      for (const [logKey, next] of at)
+        committed.set(logKey, Math.max(committed.get(logKey) ?? 0, next - 1));
     }
     if (kind === "list")
       history.push(
         ...done(process, "list_committed_offsets", ["k", "l"], Object.fromEntries(committed)),
       );
-    if (kind === "crash" || kind === "unsure") {
+    if (kind === "crash" || kind === "indeterminate") {
       clients[client] = { process: process + 3, at: new Map() };
     }
   }

@@ -1,5 +1,5 @@
 /**
- * What the search for an order is made of, each against the plainest model there is.
+ * Tests the components of the linearizability search against simple reference models.
  *
  * @module
  */
@@ -7,19 +7,19 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { operationsOf } from "../../../../../coordinator/workbench/checkers/history.ts";
 import {
-  isHopeless,
-  leadingTo,
-} from "../../../../../coordinator/workbench/checkers/linearizability/fit.ts";
+  isInfeasible,
+  enablingActions,
+} from "../../../../../coordinator/workbench/checkers/linearizability/feasibility.ts";
 import { canonical } from "../../../../../coordinator/workbench/checkers/json_values.ts";
 import {
   IMPOSSIBLE,
   Machine,
 } from "../../../../../coordinator/workbench/checkers/linearizability/model.ts";
 import {
-  NOTHING,
-  Optional,
-} from "../../../../../coordinator/workbench/checkers/linearizability/optional.ts";
-import { Prospects } from "../../../../../coordinator/workbench/checkers/linearizability/prospects.ts";
+  NONE_USED,
+  IndeterminateOperations,
+} from "../../../../../coordinator/workbench/checkers/linearizability/indeterminate.ts";
+import { Candidates } from "../../../../../coordinator/workbench/checkers/linearizability/candidates.ts";
 import { Rows } from "../../../../../coordinator/workbench/checkers/linearizability/rows.ts";
 import { search } from "../../../../../coordinator/workbench/checkers/linearizability/search.ts";
 import {
@@ -27,9 +27,9 @@ import {
   OperationWindow,
 } from "../../../../../coordinator/workbench/checkers/linearizability/window.ts";
 import { casRegister } from "../../../../../coordinator/workbench/checkers/register_model.ts";
-import { anyHistory, cut, hasOrder, step } from "./brute.ts";
+import { anyHistory, prefixOf, isLinearizable, step } from "./brute_force.ts";
 
-test("rows keep each row once, also when there are many", () => {
+test("Rows interns each distinct row once as the table grows", () => {
   const rows = new Rows(3);
   const model = new Map<string, number>();
   for (let i = 0; i < 5000; i++) {
@@ -43,7 +43,7 @@ test("rows keep each row once, also when there are many", () => {
   expect(rows.count).toBe(model.size);
 });
 
-/** Spans of which no two events are at the same place; some never complete. */
+/** Generates spans with distinct event indexes. Some never complete. */
 const anySpans = fc.array(fc.nat(5), { maxLength: 60 }).map((clients) => {
   const open = new Map<number, number>();
   const spans: { invokedAt: number; completedAt: number }[] = [];
@@ -59,16 +59,16 @@ const anySpans = fc.array(fc.nat(5), { maxLength: 60 }).map((clients) => {
   return spans;
 });
 
-test("a window shows what is open wherever it goes, each in its slot", () => {
+test("OperationWindow holds exactly the pending operations after any move", () => {
   fc.assert(
-    fc.property(anySpans, fc.array(fc.nat(), { maxLength: 20 }), (spans, ways) => {
+    fc.property(anySpans, fc.array(fc.nat(), { maxLength: 20 }), (spans, moves) => {
       const window = new OperationWindow(spans);
       const ends = window.ranks.map((index) => spans[index]!.completedAt);
       expect(ends).toEqual([...ends].sort((a, b) => a - b));
       expect(window.slots).toBeLessThanOrEqual(6);
-      for (const way of [0, ...ways]) {
+      for (const move of [0, ...moves]) {
         if (ends.length === 0) return;
-        const front = way % ends.length;
+        const front = move % ends.length;
         window.moveTo(front);
         const open = window.ranks.flatMap((index, rank) =>
           rank >= front && spans[index]!.invokedAt < ends[front]! ? [rank] : [],
@@ -85,7 +85,7 @@ test("a window shows what is open wherever it goes, each in its slot", () => {
 const countOf = (kinds: readonly number[], kind: number) =>
   kinds.filter((one) => one === kind).length;
 
-test("uses of optional operations are compared kind by kind, in whatever order they were used", () => {
+test("compares usages of indeterminate operations as multisets", () => {
   const operations = Array.from({ length: 40 }, (_, i) => ({
     action: i % 4,
     invokedAt: i * 10,
@@ -94,24 +94,24 @@ test("uses of optional operations are compared kind by kind, in whatever order t
   const anyKinds = fc.array(fc.nat(3), { maxLength: 9 });
   fc.assert(
     fc.property(anyKinds, anyKinds, (one, other) => {
-      const optional = new Optional(operations);
-      const useOf = (kinds: readonly number[]) =>
-        kinds.reduce((use, kind) => optional.use(use, kind), NOTHING);
-      const [a, b] = [useOf(one), useOf(other)];
-      expect(useOf(one.toReversed())).toBe(a);
+      const indeterminate = new IndeterminateOperations(operations);
+      const usageOf = (kinds: readonly number[]) =>
+        kinds.reduce((usage, kind) => indeterminate.use(usage, kind), NONE_USED);
+      const [a, b] = [usageOf(one), usageOf(other)];
+      expect(usageOf(one.toReversed())).toBe(a);
       const within = [0, 1, 2, 3].every((kind) => countOf(one, kind) <= countOf(other, kind));
-      expect(optional.within(a, b)).toBe(within);
+      expect(indeterminate.isSubset(a, b)).toBe(within);
       for (const kind of [0, 1, 2, 3]) {
         const next = operations.filter(({ action }) => action === kind)[countOf(one, kind)]!;
-        expect(optional.isFree(a, kind, next.invokedAt + 1)).toBe(true);
-        expect(optional.isFree(a, kind, next.invokedAt)).toBe(false);
-        expect(optional.lastUsed(optional.use(a, kind), kind)).toBe(next.index);
+        expect(indeterminate.isAvailable(a, kind, next.invokedAt + 1)).toBe(true);
+        expect(indeterminate.isAvailable(a, kind, next.invokedAt)).toBe(false);
+        expect(indeterminate.lastUsed(indeterminate.use(a, kind), kind)).toBe(next.index);
       }
     }),
   );
 });
 
-test("the order that is found explains every result, in time", () => {
+test("search returns a legal linearization that respects real-time order", () => {
   const machine = new Machine(casRegister());
   const write = machine.actionOf({ f: "write", value: 1, known: true });
   const cas = machine.actionOf({ f: "cas", value: [1, 2], known: false });
@@ -127,16 +127,16 @@ test("the order that is found explains every result, in time", () => {
   expect(machine.stateAt(longest.state)).toBe(2);
 });
 
-test("what leads to a fit is found", () => {
+test("enablingActions finds the actions that produce a required state", () => {
   const machine = new Machine(casRegister());
   const actionOf = (f: string, value: number | [number, number]) =>
     machine.actionOf({ f, value, known: true });
   const actions = [actionOf("cas", [2, 3]), actionOf("cas", [1, 2]), actionOf("write", 1)];
-  expect(leadingTo(machine, actions, actionOf("read", 3))).toEqual(new Set([actions[0]]));
-  expect(leadingTo(machine, actions, actionOf("read", 4))).toEqual(new Set());
+  expect(enablingActions(machine, actions, actionOf("read", 3))).toEqual(new Set([actions[0]]));
+  expect(enablingActions(machine, actions, actionOf("read", 4))).toEqual(new Set());
 });
 
-test("a machine does what its model does", () => {
+test("Machine makes the same transitions as its model", () => {
   const anyValue = fc.option(fc.nat(2));
   const anyCall = fc.oneof(
     fc.record({ f: fc.constantFrom("read", "write"), value: anyValue, known: fc.boolean() }),
@@ -167,9 +167,9 @@ test("a machine does what its model does", () => {
   }
 });
 
-test("where a front is called hopeless no order passes it", () => {
+test("isInfeasible never rejects an operation that brute force can linearize", () => {
   const model = casRegister();
-  let hopeless = 0;
+  let infeasible = 0;
   fc.assert(
     fc.property(anyHistory(true), (history) => {
       const machine = new Machine(model);
@@ -180,46 +180,46 @@ test("where a front is called hopeless no order passes it", () => {
         return { action, invokedAt, completedAt: known ? completedAt : Infinity };
       });
       for (const front of actions) {
-        if (front.completedAt === Infinity || !isHopeless(machine, actions, front)) continue;
-        hopeless += 1;
-        expect(hasOrder(cut(history, front.completedAt + 1), model)).toBe(false);
+        if (front.completedAt === Infinity || !isInfeasible(machine, actions, front)) continue;
+        infeasible += 1;
+        expect(isLinearizable(prefixOf(history, front.completedAt + 1), model)).toBe(false);
       }
     }),
     { seed: 5, numRuns: 3000 },
   );
-  expect(hopeless).toBeGreaterThan(500);
+  expect(infeasible).toBeGreaterThan(500);
 });
 
-test("what is certainly overwritten before it can be read leaves no hope, an open operation does", () => {
+test("isInfeasible rejects a read only if its value was definitely overwritten", () => {
   const machine = new Machine(casRegister());
   const actionOf = (f: string, value: number) => machine.actionOf({ f, value, known: true });
   const read = { action: actionOf("read", 1), invokedAt: 6, completedAt: 9 };
   const isStale = (completedAt: number, from: number): boolean => {
     const write = { action: actionOf("write", 1), invokedAt: 0, completedAt };
     const over = { action: actionOf("write", 2), invokedAt: from, completedAt: 5 };
-    return isHopeless(machine, [write, over, read], read);
+    return isInfeasible(machine, [write, over, read], read);
   };
   expect(isStale(1, 3)).toBe(true);
-  // At the same time as what would overwrite it, or of unknown outcome.
+  // The first write is concurrent with the second, or indeterminate.
   expect(isStale(4, 3)).toBe(false);
   expect(isStale(Infinity, 3)).toBe(false);
 });
 
-test("optional operations are of use in chains, and no others", () => {
+test("Candidates selects only operations that transitively enable a pending one", () => {
   const machine = new Machine(casRegister());
   const actionOf = (f: string, value: number | [number, number]) =>
     machine.actionOf({ f, value, known: f !== "cas" });
   const actions = [actionOf("cas", [2, 3]), actionOf("write", 2), actionOf("write", 5)];
-  const optional = new Optional(
+  const indeterminate = new IndeterminateOperations(
     actions.map((action, index) => ({ action, invokedAt: index, index })),
   );
-  const prospects = new Prospects(machine, optional);
-  expect(prospects.of([actionOf("read", 3)], 9)).toEqual([0, 1]);
-  expect(prospects.of([actionOf("read", 3)], 1)).toEqual([0]);
-  expect(prospects.of([actionOf("read", 4)], 9)).toEqual([]);
+  const candidates = new Candidates(machine, indeterminate);
+  expect(candidates.of([actionOf("read", 3)], 9)).toEqual([0, 1]);
+  expect(candidates.of([actionOf("read", 3)], 1)).toEqual([0]);
+  expect(candidates.of([actionOf("read", 4)], 9)).toEqual([]);
 });
 
-test("values have one text", () => {
+test("canonical sorts object keys recursively", () => {
   expect(canonical({ b: [1, null, "x"], a: { d: true, c: -0.5 } })).toBe(
     '{"a":{"c":-0.5,"d":true},"b":[1,null,"x"]}',
   );

@@ -4,10 +4,10 @@ import { checkRwRegister } from "../../../../../coordinator/workbench/checkers/t
 import { MODELS } from "../../../../../coordinator/workbench/checkers/transactions/models.ts";
 import type { ConsistencyModel } from "../../../../../coordinator/workbench/checkers/transactions/models.ts";
 import { seededRandom } from "../../../../../robots/engine/random.ts";
-import { generated } from "./histories.ts";
+import { generateHistory } from "./histories.ts";
 import type { Isolation } from "./histories.ts";
 
-const HOLDS: readonly [Isolation, readonly ConsistencyModel[], ConsistencyModel][] = [
+const GUARANTEES: readonly [Isolation, readonly ConsistencyModel[], ConsistencyModel][] = [
   ["serializable", MODELS, "strict-serializable"],
   [
     "snapshot",
@@ -29,15 +29,15 @@ const HOLDS: readonly [Isolation, readonly ConsistencyModel[], ConsistencyModel]
 describe.each([
   ["append", checkListAppend],
   ["w", checkRwRegister],
-] as const)("histories of %s", (write, check) => {
-  test.each(HOLDS)(
-    "of a %s database show nothing that it excludes",
-    (isolation, models, beyond) => {
-      let broken = 0;
+] as const)("generated %s histories", (write, check) => {
+  test.each(GUARANTEES)(
+    "finds no anomalies that a %s database prevents",
+    (isolation, models, stronger) => {
+      let violations = 0;
       for (let seed = 0; seed < 20; seed++) {
-        const history = generated(write, isolation, 60, seededRandom(`${isolation}:${seed}`));
+        const history = generateHistory(write, isolation, 60, seededRandom(`${isolation}:${seed}`));
         for (const model of models) {
-          const { anomalies, valid } = check(history, { models: [model], judgement: "strict" });
+          const { anomalies, valid } = check(history, { models: [model], mode: "strict" });
           expect({ seed, model, valid, anomalies }).toEqual({
             seed,
             model,
@@ -45,15 +45,15 @@ describe.each([
             anomalies: {},
           });
         }
-        if (check(history, { models: [beyond] }).valid === false) broken++;
+        if (check(history, { models: [stronger] }).valid === false) violations++;
       }
-      if (isolation === "serializable") expect(broken).toBe(0);
-      else expect(broken).toBeGreaterThan(0);
+      if (isolation === "serializable") expect(violations).toBe(0);
+      else expect(violations).toBeGreaterThan(0);
     },
   );
 
-  test("the same history always gives the same result", () => {
-    const history = generated(write, "read-committed", 100, seededRandom("again"));
+  test("returns the same result for the same history", () => {
+    const history = generateHistory(write, "read-committed", 100, seededRandom("again"));
     expect(check(history)).toEqual(check(history));
   });
 });

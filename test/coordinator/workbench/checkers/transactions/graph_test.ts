@@ -2,7 +2,7 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import {
   anyCycle,
-  anyCycleApart,
+  anyNonadjacentCycle,
 } from "../../../../../coordinator/workbench/checkers/transactions/any_cycle.ts";
 import { components } from "../../../../../coordinator/workbench/checkers/transactions/components.ts";
 import { namedCycles } from "../../../../../coordinator/workbench/checkers/transactions/cycles.ts";
@@ -12,8 +12,8 @@ import {
   RW,
   WR,
   WW,
-  reasons,
-  restricted,
+  relationsBetween,
+  inducedSubgraph,
 } from "../../../../../coordinator/workbench/checkers/transactions/graph.ts";
 import type { Graph } from "../../../../../coordinator/workbench/checkers/transactions/graph.ts";
 
@@ -23,35 +23,35 @@ const EDGES = fc.array(fc.tuple(fc.nat(7), fc.nat(7), fc.constantFrom(WW, WR, RW
 
 function graphOf(edges: readonly (readonly [number, number, number])[]): Graph {
   const all = new Edges(8);
-  for (const [from, to, why] of edges) all.link(from, to, why);
+  for (const [from, to, relation] of edges) all.link(from, to, relation);
   return all.graph();
 }
 
-/** Whether each vertex reaches each other, by Warshall. */
+/** Computes the transitive closure with Warshall's algorithm. */
 function reach(graph: Graph): boolean[][] {
   const all = Array.from({ length: graph.vertices }, (_, v) => v);
-  const reached = all.map((from) => all.map((to) => reasons(graph, from, to) !== 0));
+  const reached = all.map((from) => all.map((to) => relationsBetween(graph, from, to) !== 0));
   for (const via of all)
     for (const from of all)
       for (const to of all) reached[from]![to] ||= reached[from]![via]! && reached[via]![to]!;
   return reached;
 }
 
-test("a graph has each edge once, with all its reasons, by ascending target", () => {
+test("merges the relations of duplicate edges and sorts edges by target", () => {
   const edge = fc.tuple(fc.nat(3), fc.nat(60), fc.constantFrom(WW, WR, RW));
   fc.assert(
     fc.property(fc.array(edge, { maxLength: 2000, size: "max" }), (added) => {
       const edges = new Edges(61);
       const expected = new Map<number, number>();
-      for (const [from, to, why] of added) {
-        edges.add(from, to, why);
-        expected.set(from * 100 + to, (expected.get(from * 100 + to) ?? 0) | why);
+      for (const [from, to, relation] of added) {
+        edges.add(from, to, relation);
+        expected.set(from * 100 + to, (expected.get(from * 100 + to) ?? 0) | relation);
       }
-      const { start, to, why } = edges.graph();
+      const { start, to, relations } = edges.graph();
       const found: [number, number][] = [];
       for (let from = 0; from < 61; from++) {
         for (let e = start[from]!; e < start[from + 1]!; e++) {
-          found.push([from * 100 + to[e]!, why[e]!]);
+          found.push([from * 100 + to[e]!, relations[e]!]);
         }
       }
       expect(found).toEqual([...expected].toSorted(([a], [b]) => a - b));
@@ -60,30 +60,32 @@ test("a graph has each edge once, with all its reasons, by ascending target", ()
   );
 });
 
-test("restricted to some vertices a graph keeps the edges between them", () => {
+test("inducedSubgraph keeps exactly the edges between its members", () => {
   fc.assert(
     fc.property(EDGES, fc.uniqueArray(fc.nat(7), { minLength: 1 }), (edges, some) => {
       const members = some.toSorted((a, b) => a - b);
       const graph = graphOf(edges);
-      const part = restricted(graph, members, new Int32Array(8).fill(-1));
+      const part = inducedSubgraph(graph, members, new Int32Array(8).fill(-1));
       expect(part.vertices).toBe(members.length);
       for (const [at, from] of members.entries()) {
-        for (const [place, to] of members.entries()) {
-          expect(reasons(part, at, place)).toBe(reasons(graph, from, to));
+        for (const [index, to] of members.entries()) {
+          expect(relationsBetween(part, at, index)).toBe(relationsBetween(graph, from, to));
         }
       }
     }),
   );
 });
 
-test("components are those vertices that reach each other", () => {
+test("components returns the sets of mutually reachable vertices", () => {
   fc.assert(
     fc.property(EDGES, (edges) => {
       const graph = graphOf(edges);
       const reached = reach(graph);
       const expected = reached
         .map((row, from) =>
-          row.flatMap((there, to) => (from === to || (there && reached[to]![from]) ? [to] : [])),
+          row.flatMap((reachable, to) =>
+            from === to || (reachable && reached[to]![from]) ? [to] : [],
+          ),
         )
         .filter((group, from) => group.length > 1 && group[0] === from);
       expect(components(graph, WW | WR | RW)).toEqual(expected);
@@ -91,11 +93,11 @@ test("components are those vertices that reach each other", () => {
   );
 });
 
-test("a cycle that is told is there, edge by edge, and there is one when there is a component", () => {
+test("reports only real cycles, and at least one if the graph is cyclic", () => {
   fc.assert(
     fc.property(EDGES, (edges) => {
       const graph = graphOf(edges);
-      const cycles = [anyCycle(graph, WW | WR | RW), anyCycleApart(graph, WW | WR)];
+      const cycles = [anyCycle(graph, WW | WR | RW), anyNonadjacentCycle(graph, WW | WR)];
       const named = namedCycles(
         graph,
         Array.from({ length: 8 }, (_, v) => v),
@@ -106,26 +108,27 @@ test("a cycle that is told is there, edge by edge, and there is one when there i
       for (const cycle of [...cycles, ...named]) {
         for (const [at, from] of (cycle?.vertices ?? []).entries()) {
           const to = cycle!.vertices[(at + 1) % cycle!.vertices.length]!;
-          expect(reasons(graph, from, to) & cycle!.why[at]!).not.toBe(0);
+          expect(relationsBetween(graph, from, to) & cycle!.relations[at]!).not.toBe(0);
         }
       }
     }),
   );
 });
 
-test("a cycle through a hub is one for snapshot isolation, too", () => {
+test("anyNonadjacentCycle finds a cycle through a hub", () => {
   const hub = 3;
   const edges = new Edges(hub + 1);
   edges.add(0, hub, WR);
   edges.add(hub, 1, HUB);
   edges.add(1, 0, RW);
-  const cycle = anyCycleApart(edges.graph(), WW | WR);
+  const cycle = anyNonadjacentCycle(edges.graph(), WW | WR);
   expect(cycle!.vertices.toSorted((a, b) => a - b)).toEqual([0, 1, hub]);
 });
 
 /**
- * The names of the cycles in a ladder of four thousand transactions that each lead to both on the next
- * rung, so that much has to be tried from each; from the top two anti-dependencies lead back to the bottom.
+ * Returns the cycle names in a ladder graph of 4,000 transactions, which is expensive to search.
+ * Each vertex links to both vertices of the next rung, and two anti-dependencies lead from top to
+ * bottom.
  */
 function cyclesOfLadder(more: readonly (readonly [from: number, to: number])[]): string[] {
   const top = 4000;
@@ -137,20 +140,20 @@ function cyclesOfLadder(more: readonly (readonly [from: number, to: number])[]):
   for (const from of [top - 2, top - 1]) edges.add(from, top, RW);
   for (const to of [0, 1]) edges.add(top, to, RW);
   for (const [from, to] of more) edges.add(from, to, RW);
-  const places = Array.from({ length: top + 1 }, (_, place) => place);
-  return namedCycles(edges.graph(), places, [WW, WR, RW]).map(({ name }) => name);
+  const completions = Array.from({ length: top + 1 }, (_, index) => index);
+  return namedCycles(edges.graph(), completions, [WW, WR, RW]).map(({ name }) => name);
 }
 
-test("what is looked for in vain for long hides nothing else", () => {
+test("exhausting the budget for one cycle kind does not hide other kinds", () => {
   expect(cyclesOfLadder([])).toEqual(["PL-2.99-cycle-exists", "G2-item"]);
 });
 
-test("a short cycle is found in a large component, wherever it lies", () => {
+test("finds a short cycle deep inside a large component", () => {
   expect(cyclesOfLadder([[1402, 1400]])).toContain("G-single-item");
 });
 
-test("through hubs the same is reached as by edges from each to each", () => {
-  // Above 4,096 edges hubs stand in; 70 sources and targets share 20.
+test("hubs preserve the reachability of all-to-all edges", () => {
+  // 70 x 70 exceeds the hub threshold of 4,096 edges. Twenty vertices are both source and target.
   const sources = Array.from({ length: 70 }, (_, at) => at);
   const targets = Array.from({ length: 70 }, (_, at) => at + 50);
   const edges = new Edges(120);

@@ -1,5 +1,5 @@
 /**
- * Histories written by hand, and those of a small database.
+ * Builders for transaction histories, and a small simulated database.
  *
  * @module
  */
@@ -8,7 +8,7 @@ import type { Random } from "../../../../../robots/engine/random.ts";
 
 export type Micro = readonly [f: "r" | "w" | "append", key: string, value: Json];
 
-/** Transactions one after the other, a process each. */
+/** Builds a history of sequential transactions, one per process. */
 export function serially(...transactions: (readonly Micro[])[]): HistoryEvent[] {
   return transactions.flatMap((value, process) => [
     { process, type: "invoke" as const, f: "txn", value },
@@ -16,8 +16,8 @@ export function serially(...transactions: (readonly Micro[])[]): HistoryEvent[] 
   ]);
 }
 
-/** Transactions all at the same time; those of `fail` fail. */
-export function together(
+/** Builds a history of concurrent transactions. `fail` lists the indexes of those that fail. */
+export function concurrently(
   transactions: readonly (readonly Micro[])[],
   fail: readonly number[] = [],
 ): HistoryEvent[] {
@@ -41,33 +41,33 @@ export type Isolation = "serializable" | "snapshot" | "read-committed";
 
 type State = Map<string, Json>;
 
-/** What a database of this isolation does with random transactions of six clients. */
-export function generated(
+/** Simulates six clients running random transactions at the given isolation level. */
+export function generateHistory(
   write: "append" | "w",
   isolation: Isolation,
   transactions: number,
   random: Random,
 ): HistoryEvent[] {
-  const whole = (below: number): number => Math.floor(random() * below);
+  const randomInt = (below: number): number => Math.floor(random() * below);
   const history: HistoryEvent[] = [];
   const committed: State = new Map();
   const changed = new Map<string, number>();
-  /** Who may write a key until it is done, where writers wait for each other. */
+  /** The process holding each key's write lock. Enforced only for read-committed. */
   const locks = new Map<string, number>();
   const open = new Map<
     number,
     { micros: Micro[]; done: Micro[]; view: State; own: State; at: number }
   >();
   let value = 0;
-  let begun = 0;
+  let started = 0;
   let commits = 0;
-  while (begun < transactions || open.size > 0) {
-    const process = whole(6);
+  while (started < transactions || open.size > 0) {
+    const process = randomInt(6);
     const session = open.get(process);
     if (session === undefined) {
-      if (begun++ >= transactions) continue;
-      const micros = Array.from({ length: 1 + whole(4) }, (): Micro => {
-        const key = `k${whole(4)}`;
+      if (started++ >= transactions) continue;
+      const micros = Array.from({ length: 1 + randomInt(4) }, (): Micro => {
+        const key = `k${randomInt(4)}`;
         return random() < 0.5 ? ["r", key, null] : [write, key, ++value];
       });
       history.push({ process, type: "invoke", f: "txn", value: micros });
@@ -92,24 +92,24 @@ export function generated(
       );
       done.push([f, key, given]);
     };
-    // A serializable transaction happens at once, others bit by bit.
-    let stuck = false;
+    // Serializable transactions run atomically; others run one micro-operation per step.
+    let blocked = false;
     if (isolation === "serializable") for (const micro of micros) step(micro);
     else if (done.length < micros.length) {
       const next = micros[done.length]!;
       const holder = locks.get(next[1]) ?? process;
-      stuck = isolation === "read-committed" && next[0] !== "r" && holder !== process;
-      if (!stuck) {
+      blocked = isolation === "read-committed" && next[0] !== "r" && holder !== process;
+      if (!blocked) {
         if (next[0] !== "r") locks.set(next[1], process);
         step(next);
       }
-      if (!stuck || random() < 0.8) continue;
+      if (!blocked || random() < 0.8) continue;
     }
     open.delete(process);
     const since = isolation === "snapshot" ? at : Infinity;
     const conflict = [...own.keys()].some((key) => (changed.get(key) ?? 0) > since);
     for (const [key, holder] of locks) if (holder === process) locks.delete(key);
-    if (stuck || conflict || random() < 0.05) {
+    if (blocked || conflict || random() < 0.05) {
       history.push({ process, type: "fail", f: "txn", value: micros });
       continue;
     }

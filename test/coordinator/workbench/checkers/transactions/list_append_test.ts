@@ -1,14 +1,17 @@
 import { describe, expect, test } from "vitest";
-import type { HistoryEvent } from "../../../../../coordinator/workbench/checkers/history.ts";
 import { checkListAppend } from "../../../../../coordinator/workbench/checkers/transactions/list_append.ts";
 import type { ConsistencyModel } from "../../../../../coordinator/workbench/checkers/transactions/models.ts";
-import { serially, together } from "./histories.ts";
+import { type AnomalyCase, commonCases, testAnomalies } from "./anomaly_cases.ts";
+import { serially, concurrently } from "./histories.ts";
 
-/** The smallest history for each name, the weakest model that forbids it, and one that does not. */
-const SMALLEST: readonly [string, HistoryEvent[], ConsistencyModel, ConsistencyModel?][] = [
+const SMALLEST: readonly AnomalyCase[] = [
+  ...commonCases(
+    (key, value) => ["append", key, value],
+    (key, value) => ["r", key, value === undefined ? [] : [value]],
+  ),
   [
     "G0",
-    together([
+    concurrently([
       [
         ["append", "x", 1],
         ["append", "y", 1],
@@ -25,56 +28,8 @@ const SMALLEST: readonly [string, HistoryEvent[], ConsistencyModel, ConsistencyM
     "read-uncommitted",
   ],
   [
-    "G1a",
-    together([[["append", "x", 1]], [["r", "x", [1]]]], [0]),
-    "read-committed",
-    "read-uncommitted",
-  ],
-  [
-    "G1b",
-    together([
-      [
-        ["append", "x", 1],
-        ["append", "x", 2],
-      ],
-      [["r", "x", [1]]],
-    ]),
-    "read-committed",
-    "read-uncommitted",
-  ],
-  [
-    "G1c",
-    together([
-      [
-        ["append", "x", 1],
-        ["r", "y", [1]],
-      ],
-      [
-        ["append", "y", 1],
-        ["r", "x", [1]],
-      ],
-    ]),
-    "read-committed",
-    "read-uncommitted",
-  ],
-  [
-    "G-single-item",
-    together([
-      [
-        ["append", "x", 1],
-        ["append", "y", 1],
-      ],
-      [
-        ["r", "x", [1]],
-        ["r", "y", []],
-      ],
-    ]),
-    "consistent-view",
-    "cursor-stability",
-  ],
-  [
     "G-nonadjacent-item",
-    together([
+    concurrently([
       [
         ["append", "a", 1],
         ["append", "d", 1],
@@ -96,27 +51,6 @@ const SMALLEST: readonly [string, HistoryEvent[], ConsistencyModel, ConsistencyM
     "read-committed",
   ],
   [
-    "G2-item",
-    together([
-      [
-        ["r", "x", []],
-        ["append", "y", 1],
-      ],
-      [
-        ["r", "y", []],
-        ["append", "x", 1],
-      ],
-    ]),
-    "repeatable-read",
-    "snapshot-isolation",
-  ],
-  [
-    "G-single-item-realtime",
-    serially([["append", "x", 1]], [["r", "x", []]]),
-    "strong-snapshot-isolation",
-    "serializable",
-  ],
-  [
     "G0-realtime",
     serially([["append", "x", 1]], [["append", "x", 2]], [["r", "x", [2, 1]]]),
     "strong-read-uncommitted",
@@ -136,7 +70,7 @@ const SMALLEST: readonly [string, HistoryEvent[], ConsistencyModel, ConsistencyM
   ],
   [
     "internal",
-    together([
+    concurrently([
       [
         ["r", "x", [1]],
         ["r", "x", []],
@@ -148,7 +82,7 @@ const SMALLEST: readonly [string, HistoryEvent[], ConsistencyModel, ConsistencyM
   ],
   [
     "future-read",
-    together([
+    concurrently([
       [
         ["r", "x", [1]],
         ["append", "x", 1],
@@ -159,60 +93,41 @@ const SMALLEST: readonly [string, HistoryEvent[], ConsistencyModel, ConsistencyM
   ],
   [
     "duplicate-elements",
-    together([[["append", "x", 1]], [["r", "x", [1, 1]]]]),
+    concurrently([[["append", "x", 1]], [["r", "x", [1, 1]]]]),
     "read-uncommitted",
   ],
   [
     "incompatible-order",
-    together([[["append", "x", 1]], [["append", "x", 2]], [["r", "x", [1]]], [["r", "x", [2]]]]),
+    concurrently([
+      [["append", "x", 1]],
+      [["append", "x", 2]],
+      [["r", "x", [1]]],
+      [["r", "x", [2]]],
+    ]),
     "read-committed",
     "read-uncommitted",
   ],
   [
     "dirty-update",
-    together([[["append", "x", 1]], [["append", "x", 2]], [["r", "x", [1, 2]]]], [0]),
+    concurrently([[["append", "x", 1]], [["append", "x", 2]], [["r", "x", [1, 2]]]], [0]),
     "read-committed",
     "read-uncommitted",
   ],
-  [
-    "lost-update",
-    together([
-      [
-        ["r", "x", []],
-        ["append", "x", 1],
-      ],
-      [
-        ["r", "x", []],
-        ["append", "x", 2],
-      ],
-    ]),
-    "cursor-stability",
-    "read-committed",
-  ],
 ];
 
-/** The append of 1 failed, nobody knows of that of 2, and the list was read like this. */
+/**
+ * Builds a history in which append 1 fails, append 2 is indeterminate and a read returns `list`.
+ */
 const lists = (list: number[]) =>
-  together(
+  concurrently(
     [[["append", "x", 1]], [["append", "x", 2]], [["append", "x", 3]], [["r", "x", list]]],
     [0],
   ).filter(({ type, process }) => type === "invoke" || process !== 1);
 
 describe("list-append", () => {
-  test.each(SMALLEST)(
-    "%s is found where it is forbidden and nowhere else",
-    (name, history, model, weaker) => {
-      const result = checkListAppend(history, { models: [model] });
-      expect(Object.keys(result.anomalies)).toContain(name);
-      expect(result.valid).toBe(false);
-      if (weaker === undefined) return;
-      expect(Object.keys(checkListAppend(history, { models: [weaker] }).anomalies)).not.toContain(
-        name,
-      );
-    },
-  );
+  testAnomalies(checkListAppend, SMALLEST);
 
-  test("a cycle says for each edge why it is there", () => {
+  test("explains each edge of a cycle", () => {
     const history = SMALLEST.find(([name]) => name === "G-single-item")![1];
     const [found] = checkListAppend(history).anomalies["G-single-item"]!;
     expect(found!.steps).toEqual([
@@ -247,21 +162,21 @@ describe("list-append", () => {
     expect(JSON.parse(JSON.stringify(found))).toEqual(found);
   });
 
-  test("what may not have happened is no update, but does not cleanse what comes after", () => {
+  test("reports dirty-update across an indeterminate append only if an ok append follows", () => {
     expect(checkListAppend(lists([1, 2])).anomalies).not.toHaveProperty("dirty-update");
     const [found] = checkListAppend(lists([1, 2, 3])).anomalies["dirty-update"]!;
     expect(found!.values).toEqual([1, 2, 3]);
   });
 
-  test("a test that appends an element twice gets no verdict", () => {
-    const result = checkListAppend(together([[["append", "x", 1]], [["append", "x", 1]]]));
+  test("returns unknown if an element is appended twice", () => {
+    const result = checkListAppend(concurrently([[["append", "x", 1]], [["append", "x", 1]]]));
     expect([result.valid, Object.keys(result.anomalies)]).toEqual([
       "unknown",
       ["duplicate-writes"],
     ]);
   });
 
-  test("where nothing depends on anything the verdict is unknown", () => {
+  test("returns unknown if there are no dependencies", () => {
     const result = checkListAppend(serially([["append", "x", 1]]), { models: ["serializable"] });
     expect([result.valid, Object.keys(result.anomalies)]).toEqual([
       "unknown",
@@ -269,21 +184,21 @@ describe("list-append", () => {
     ]);
   });
 
-  test("strict: an unseen own append and an element of nobody break every model, a null read counts", () => {
-    const unseen = together([
+  test("only strict mode detects unseen own writes, unwritten values and inconsistent null reads", () => {
+    const unseen = concurrently([
       [
         ["append", "x", 1],
         ["r", "x", []],
       ],
       [["r", "x", [1]]],
     ]);
-    const foreign = together([
+    const unwritten = concurrently([
       [["append", "x", 1]],
       [["r", "x", [7]]],
       [["r", "x", [1, 2]]],
       [["append", "x", 2]],
     ]);
-    const nullFirst = together([
+    const nullFirst = concurrently([
       [
         ["r", "x", null],
         ["r", "x", [1]],
@@ -292,24 +207,24 @@ describe("list-append", () => {
     ]);
     const models: ConsistencyModel[] = ["read-uncommitted"];
     expect(checkListAppend(unseen, { models }).valid).toBe(true);
-    expect(checkListAppend(foreign, { models }).valid).toBe(true);
+    expect(checkListAppend(unwritten, { models }).valid).toBe(true);
     expect(checkListAppend(nullFirst, { models: ["read-atomic"] }).anomalies).not.toHaveProperty(
       "internal",
     );
-    expect(checkListAppend(unseen, { models, judgement: "strict" }).anomalies).toHaveProperty(
+    expect(checkListAppend(unseen, { models, mode: "strict" }).anomalies).toHaveProperty(
       "unseen-own-write",
     );
-    expect(checkListAppend(foreign, { models, judgement: "strict" }).anomalies).toHaveProperty(
+    expect(checkListAppend(unwritten, { models, mode: "strict" }).anomalies).toHaveProperty(
       "unwritten-value",
     );
     expect(
-      checkListAppend(nullFirst, { models: ["read-atomic"], judgement: "strict" }).anomalies,
+      checkListAppend(nullFirst, { models: ["read-atomic"], mode: "strict" }).anomalies,
     ).toHaveProperty("internal");
   });
 
-  test("refuses what is no transaction", () => {
+  test("throws on an unsupported micro-operation", () => {
     expect(() =>
       checkListAppend([{ process: 0, type: "invoke", f: "txn", value: [["w", 1, 2]] }]),
-    ).toThrow("micro-operations are r or append");
+    ).toThrow("micro-operations must be r or append");
   });
 });

@@ -8,7 +8,7 @@ import {
   ruledOutBy,
 } from "../../../../../coordinator/workbench/checkers/transactions/models.ts";
 
-test("a model is ruled out by an anomaly exactly when it forbids it", () => {
+test("ruledOutBy and forbiddenBy agree for every anomaly and model", () => {
   const names = [
     ...KINDS.map(({ name }) => name),
     "G1a",
@@ -28,7 +28,7 @@ test("a model is ruled out by an anomaly exactly when it forbids it", () => {
   }
 });
 
-test("the boundary names the weakest models, and the stronger ones apart", () => {
+test("boundary separates the weakest violated models from stronger ones", () => {
   expect(boundary(["G1a"]).not).toEqual(["read-committed"]);
   expect(boundary(["internal"]).not).toEqual(["read-atomic"]);
   expect(boundary(["lost-update"]).not).toEqual(["cursor-stability", "update-atomic"]);
@@ -40,7 +40,7 @@ test("the boundary names the weakest models, and the stronger ones apart", () =>
   expect(boundary([])).toEqual({ not: [], alsoNot: [] });
 });
 
-test("models go by Adya's names, too", () => {
+test("modelNamed resolves aliases such as Adya's level names", () => {
   expect(["PL-1", "PL-2.99", "PL-SS", "conflict-serializable", "toString"].map(modelNamed)).toEqual(
     ["read-uncommitted", "repeatable-read", "strict-serializable", "serializable", undefined],
   );

@@ -1,5 +1,5 @@
 /**
- * The recorded verdicts of the original checkers.
+ * Loads transaction histories with Elle's recorded verdicts.
  *
  * @module
  */

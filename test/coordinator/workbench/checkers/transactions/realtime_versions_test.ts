@@ -1,6 +1,6 @@
 /**
- * Goal: judged strictly, transactions over registers are strict-serializable when there is such an order,
- * and of those of one step only when the registers are linearizable, as another checker of ours has it.
+ * Tests strict mode's real-time version order against the linearizability checker and a brute-force
+ * search.
  */
 import { describe, expect, it } from "vitest";
 
@@ -13,7 +13,7 @@ import { hasSerialOrder } from "./serial_order.ts";
 import { seededRandom } from "../../../../../robots/engine/random.ts";
 import type { Random } from "../../../../../robots/engine/random.ts";
 
-/** A register whose reads are sometimes old, as clients saw it who may wait for an answer. */
+/** Generates a concurrent history of one register whose reads are sometimes stale. */
 function register(random: Random, stale: number): HistoryEvent[] {
   const history: HistoryEvent[] = [];
   const states: (number | null)[] = [null];
@@ -34,7 +34,8 @@ function register(random: Random, stale: number): HistoryEvent[] {
       history.push(end());
     } else if (random() < 0.5) {
       history.push(event("invoke", "w", step));
-      // It happens when it is asked for or when it is answered; now and then nobody knows.
+      // A write takes effect at its invocation or its completion, and is occasionally
+      // indeterminate.
       const late = random() < 0.5;
       if (!late) states.push(step);
       const isLost = random() < 0.1;
@@ -62,13 +63,13 @@ function isLinearizable(history: readonly HistoryEvent[]): boolean | "unknown" {
   return checkLinearizability(steps, { model: casRegister("strict") }).valid;
 }
 
-describe("a register of transactions", () => {
-  it("is strict-serializable when it is linearizable, and only then", () => {
+describe("single-operation transactions on one register", () => {
+  it("reports strict serializability exactly when the history is linearizable", () => {
     const verdicts = { true: 0, false: 0 };
     for (let seed = 0; seed < 300; seed++) {
       const history = register(seededRandom(`${seed}`), (seed % 3) / 10);
       const expected = isLinearizable(history);
-      const { valid, anomalies } = checkRwRegister(history, { judgement: "strict" });
+      const { valid, anomalies } = checkRwRegister(history, { mode: "strict" });
       expect({ seed, valid, names: Object.keys(anomalies) }).toMatchObject({ valid: expected });
       verdicts[`${expected as boolean}`] += 1;
     }
@@ -76,10 +77,10 @@ describe("a register of transactions", () => {
   });
 });
 
-it("what strict says of recorded histories is true, but for two whose proof needs more than edges", () => {
+it("strict mode matches brute force on recorded histories, except two that cycle detection cannot decide", () => {
   const wrong: number[] = [];
   for (const { id, history } of oracle("txn_rw_register")) {
-    const { valid } = checkRwRegister(history, { judgement: "strict" });
+    const { valid } = checkRwRegister(history, { mode: "strict" });
     if (valid !== hasSerialOrder(history)) wrong.push(id);
   }
   expect(wrong).toEqual([118, 460]);

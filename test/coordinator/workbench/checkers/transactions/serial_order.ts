@@ -1,5 +1,5 @@
 /**
- * Whether transactions over registers fit one order in real time, by trying all: for small histories.
+ * Brute-force strict serializability checker for small register histories.
  *
  * @module
  */
@@ -12,29 +12,29 @@ import {
 
 type Micro = readonly [f: string, key: Json, value?: Json];
 
-/** Whether the history is strict-serializable, by definition. */
+/** Returns whether some serial order explains the history and respects real time. */
 export function hasSerialOrder(history: readonly HistoryEvent[]): boolean {
   const operations = operationsOf(history).filter(({ type }) => type !== "fail");
   const tried = new Set<string>();
-  const goOn = (left: readonly Operation[], state: ReadonlyMap<Json, Json>): boolean => {
-    const owed = left.filter(({ type }) => type === "ok");
-    if (owed.length === 0) return true;
-    const held = [...state].map((entry) => JSON.stringify(entry)).toSorted();
-    const name = JSON.stringify([left.map(({ invokedAt }) => invokedAt), held]);
+  const search = (remaining: readonly Operation[], state: ReadonlyMap<Json, Json>): boolean => {
+    const committed = remaining.filter(({ type }) => type === "ok");
+    if (committed.length === 0) return true;
+    const entries = [...state].map((entry) => JSON.stringify(entry)).toSorted();
+    const name = JSON.stringify([remaining.map(({ invokedAt }) => invokedAt), entries]);
     if (tried.has(name)) return false;
     tried.add(name);
-    const limit = Math.min(...owed.map(({ completedAt }) => completedAt));
-    return left.some((operation) => {
+    const limit = Math.min(...committed.map(({ completedAt }) => completedAt));
+    return remaining.some((operation) => {
       if (operation.invokedAt > limit) return false;
       const next = stateAfter(operation, state);
-      const others = left.filter((other) => other !== operation);
-      return next !== undefined && goOn(others, next);
+      const others = remaining.filter((other) => other !== operation);
+      return next !== undefined && search(others, next);
     });
   };
-  return goOn(operations, new Map());
+  return search(operations, new Map());
 }
 
-/** Undefined when it has read something else. */
+/** Returns the state after a transaction, or undefined if its reads contradict `state`. */
 function stateAfter(
   { type, value, argument }: Operation,
   state: ReadonlyMap<Json, Json>,

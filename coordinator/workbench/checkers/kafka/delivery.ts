@@ -1,0 +1,140 @@
+/**
+ * Detects lost, unseen and phantom messages, aborted reads and precommitted reads.
+ *
+ * @module
+ */
+import type { LogFindings } from "./findings.ts";
+import { mustHaveCommitted } from "./log.ts";
+import type { Log, MessageSets } from "./log.ts";
+import type { LogOperation, KafkaRecord } from "./operations.ts";
+
+type Identity = number | string;
+
+/** Key -> message -> the last operation that tried to send it. */
+export type Writers = ReadonlyMap<string, ReadonlyMap<Identity, LogOperation>>;
+
+/** Indexes send operations by key and message. */
+export function writersOf(operations: readonly LogOperation[]): Writers {
+  const writers = new Map<string, Map<Identity, LogOperation>>();
+  for (const operation of operations)
+    for (const [key, messages] of operation.sent) {
+      const byIdentity = writers.get(key) ?? new Map<Identity, LogOperation>();
+      for (const { identity } of messages) byIdentity.set(identity, operation);
+      writers.set(key, byIdentity);
+    }
+  return writers;
+}
+
+/**
+ * Reports these anomalies:
+ * - `lost-write`: a message was never polled, although a later message in the log was.
+ * - `unseen`: acknowledged messages that no ok poll returned. Reported once per key.
+ * - `G1a` (aborted read): an ok poll returned a message whose send failed.
+ * - `precommitted-read`: an operation polled a message that it sent itself.
+ * - `phantom`: a poll returned a message that was never sent. Jepsen throws in this case.
+ */
+export function checkDelivery(
+  logs: ReadonlyMap<string, Log>,
+  operations: readonly LogOperation[],
+  read: MessageSets,
+  findings: LogFindings,
+): void {
+  const writers = writersOf(operations);
+  checkLostWrites(logs, operations, read, writers, findings);
+  checkUnseen(operations, read, findings);
+  const failed = new Map<string, Map<Identity, number>>();
+  for (const { type, sent, at } of operations)
+    if (type === "fail")
+      for (const [key, messages] of sent)
+        for (const { identity } of messages)
+          failed.set(key, (failed.get(key) ?? new Map<Identity, number>()).set(identity, at));
+  for (const { type, at, sent, polled } of operations) {
+    for (const [key, messages] of polled) {
+      for (const { identity, value } of messages) {
+        const failedAt = type === "ok" ? failed.get(key)?.get(identity) : undefined;
+        if (failedAt !== undefined)
+          findings.add("G1a", () => ({ key, operations: [failedAt, at], values: [value] }));
+        if (writers.get(key)?.has(identity) !== true)
+          findings.add("phantom", () => ({ key, operations: [at], values: [value] }));
+      }
+      const own = sent.get(key)?.find((message) => contains(messages, message));
+      if (own !== undefined)
+        findings.add("precommitted-read", () => ({ key, operations: [at], values: [own.value] }));
+    }
+  }
+}
+
+function checkLostWrites(
+  logs: ReadonlyMap<string, Log>,
+  operations: readonly LogOperation[],
+  read: MessageSets,
+  writers: Writers,
+  findings: LogFindings,
+): void {
+  for (const [key, seen] of read) {
+    const log = logs.get(key);
+    if (log === undefined) continue;
+    // The highest log index at which a polled message first appears.
+    let bound = -1;
+    for (const identity of seen) bound = Math.max(bound, log.first.get(identity) ?? -1);
+    for (let index = 0; index <= bound; index++) {
+      const { offset, values } = log.entries[index]!;
+      for (const { identity, value } of values) {
+        if (log.last.get(identity) !== index || seen.has(identity)) continue;
+        const writer = writers.get(key)?.get(identity);
+        if (writer === undefined || !mustHaveCommitted(writer, read)) continue;
+        const furthest = log.entries[bound]!;
+        findings.add("lost-write", () => {
+          const reader = operations.find(
+            ({ type, polled }) =>
+              type === "ok" &&
+              polled.get(key)?.some((message) => contains(furthest.values, message)),
+          );
+          return {
+            key,
+            operations: reader === undefined ? [writer.at] : [writer.at, reader.at],
+            values: [value],
+            offsets: [offset, furthest.offset],
+          };
+        });
+      }
+    }
+  }
+}
+
+function checkUnseen(
+  operations: readonly LogOperation[],
+  read: MessageSets,
+  findings: LogFindings,
+): void {
+  const missing = new Map<string, Map<Identity, { message: KafkaRecord; at: number }>>();
+  for (const { type, sent, at } of operations) {
+    if (type !== "ok") continue;
+    for (const [key, messages] of sent)
+      for (const message of messages) {
+        if (read.get(key)?.has(message.identity) === true) continue;
+        const byIdentity =
+          missing.get(key) ?? new Map<Identity, { message: KafkaRecord; at: number }>();
+        missing.set(key, byIdentity.set(message.identity, { message, at }));
+      }
+  }
+  for (const [key, messages] of missing)
+    findings.add("unseen", () => {
+      const examples = [...messages.values()].slice(0, UNSEEN_SHOWN_MAX);
+      return {
+        key,
+        operations: examples.map(({ at }) => at),
+        values: examples.map(({ message }) => message.value),
+      };
+    });
+}
+
+/** Maximum unseen messages listed per key, as in Jepsen. */
+const UNSEEN_SHOWN_MAX = 32;
+
+function contains(
+  messages: readonly { readonly identity: Identity }[],
+  { identity }: { readonly identity: Identity },
+): boolean {
+  return messages.some((message) => message.identity === identity);
+}

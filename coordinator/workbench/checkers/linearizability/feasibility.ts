@@ -1,0 +1,72 @@
+/**
+ * Cheap checks for operations that cannot be linearized in any order.
+ *
+ * @module
+ */
+import { IMPOSSIBLE, type Machine } from "./model.ts";
+import type { TimedAction } from "./window.ts";
+
+/**
+ * Returns the `actions` that can produce a state in which `target` is legal, assuming each action
+ * can run at any time and any number of times.
+ */
+export function enablingActions(
+  machine: Machine,
+  actions: Iterable<number>,
+  target: number,
+): Set<number> {
+  const reached = new Set([0]);
+  const enabling = new Set<number>();
+  const take = (action: number): void => {
+    const next = machine.resultingState(action);
+    if (machine.step(next, target) !== IMPOSSIBLE) enabling.add(action);
+    reached.add(next);
+  };
+  const updatesByState = new Map<number, number[]>();
+  for (const action of new Set(actions)) {
+    const effect = machine.effectOf(action);
+    if (effect === "overwrite") take(action);
+    else if (effect === "update")
+      listAt(updatesByState, machine.requiredState(action)).push(action);
+  }
+  for (const state of reached) for (const action of updatesByState.get(state) ?? []) take(action);
+  return enabling;
+}
+
+/**
+ * Returns true if `front` provably cannot be linearized, so no search is needed: every operation
+ * that could produce the state it requires was invoked too late or was definitely overwritten
+ * before `front` was invoked.
+ */
+export function isInfeasible(
+  machine: Machine,
+  actions: readonly TimedAction[],
+  front: TimedAction,
+): boolean {
+  let lastAt = -Infinity;
+  const candidates: TimedAction[] = [];
+  for (const other of actions) {
+    if (other === front || other.invokedAt > front.completedAt) continue;
+    if (machine.effectOf(other.action) === "none") continue;
+    candidates.push(other);
+    if (other.completedAt < front.invokedAt) lastAt = Math.max(lastAt, other.invokedAt);
+  }
+  if (lastAt === -Infinity && machine.step(0, front.action) !== IMPOSSIBLE) return false;
+  const enabling = enablingActions(
+    machine,
+    candidates.map(({ action }) => action),
+    front.action,
+  );
+  return !candidates.some(
+    ({ action, completedAt }) => completedAt > lastAt && enabling.has(action),
+  );
+}
+
+/** Returns the list for `key`, creating it if needed. */
+export function listAt<Key>(lists: Map<Key, number[]>, key: Key): number[] {
+  const known = lists.get(key);
+  if (known !== undefined) return known;
+  const list: number[] = [];
+  lists.set(key, list);
+  return list;
+}

@@ -1,0 +1,119 @@
+/**
+ * Tracks which indeterminate operations a partial linearization has used. Operations with the same
+ * effect form a kind. Using the earliest-invoked one first is always safe, so a count per kind is
+ * enough.
+ *
+ * @module
+ */
+import { Rows } from "./rows.ts";
+
+/** The empty usage: no indeterminate operation has been linearized. */
+export const NONE_USED = -1;
+
+/** An operation that may have happened at any time after its invocation, or never. */
+export interface IndeterminateOperation {
+  readonly action: number;
+  readonly invokedAt: number;
+  /** The operation's index in the caller's list. */
+  readonly index: number;
+}
+
+/**
+ * Indeterminate operations grouped into kinds, numbered by first invocation. A usage is a multiset
+ * of kinds, interned as a linked list of (kind, count, rest) in descending order of kind.
+ */
+export class IndeterminateOperations {
+  readonly actions: readonly number[];
+  /** The operations of each kind, in the order of invocation. */
+  readonly #operations: readonly (readonly IndeterminateOperation[])[];
+  readonly #usages = new Rows(3);
+  readonly #row = new Int32Array(3);
+
+  /** @param operations Must be in invocation order. */
+  constructor(operations: Iterable<IndeterminateOperation>) {
+    const kinds = new Map<number, IndeterminateOperation[]>();
+    for (const operation of operations) {
+      const known = kinds.get(operation.action);
+      if (known === undefined) kinds.set(operation.action, [operation]);
+      else known.push(operation);
+    }
+    this.actions = [...kinds.keys()];
+    this.#operations = [...kinds.values()];
+  }
+
+  /** Returns the history index of the first invocation of `kind`. */
+  firstAt(kind: number): number {
+    return this.#operations[kind]![0]!.invokedAt;
+  }
+
+  /** Returns the index of the last operation of `kind` that `usage` consumed. */
+  lastUsed(usage: number, kind: number): number {
+    return this.#operations[kind]![this.#times(usage, kind) - 1]!.index;
+  }
+
+  /**
+   * Returns whether an operation of `kind` that is not in `usage` was invoked before `beforeAt`.
+   */
+  isAvailable(usage: number, kind: number, beforeAt: number): boolean {
+    const next = this.#operations[kind]![this.#times(usage, kind)];
+    return next !== undefined && next.invokedAt < beforeAt;
+  }
+
+  /** Returns `usage` extended by one operation of `kind`. */
+  use(usage: number, kind: number): number {
+    const above: number[] = [];
+    let rest = usage;
+    while (rest !== NONE_USED && this.#kind(rest) > kind) {
+      above.push(rest);
+      rest = this.#rest(rest);
+    }
+    const has = rest !== NONE_USED && this.#kind(rest) === kind;
+    let result = has
+      ? this.#intern(kind, this.#count(rest) + 1, this.#rest(rest))
+      : this.#intern(kind, 1, rest);
+    for (const entry of above.reverse())
+      result = this.#intern(this.#kind(entry), this.#count(entry), result);
+    return result;
+  }
+
+  /** Returns whether `usage` is a sub-multiset of `other`. */
+  isSubset(usage: number, other: number): boolean {
+    let a = usage;
+    let b = other;
+    while (a !== b) {
+      if (a === NONE_USED) return true;
+      if (b === NONE_USED || this.#kind(a) > this.#kind(b)) return false;
+      if (this.#kind(a) === this.#kind(b)) {
+        if (this.#count(a) > this.#count(b)) return false;
+        a = this.#rest(a);
+      }
+      b = this.#rest(b);
+    }
+    return true;
+  }
+
+  #times(usage: number, kind: number): number {
+    let rest = usage;
+    while (rest !== NONE_USED && this.#kind(rest) > kind) rest = this.#rest(rest);
+    return rest !== NONE_USED && this.#kind(rest) === kind ? this.#count(rest) : 0;
+  }
+
+  #kind(usage: number): number {
+    return this.#usages.at(usage, 0);
+  }
+
+  #count(usage: number): number {
+    return this.#usages.at(usage, 1);
+  }
+
+  #rest(usage: number): number {
+    return this.#usages.at(usage, 2);
+  }
+
+  #intern(kind: number, count: number, rest: number): number {
+    this.#row[0] = kind;
+    this.#row[1] = count;
+    this.#row[2] = rest;
+    return this.#usages.indexOf(this.#row);
+  }
+}

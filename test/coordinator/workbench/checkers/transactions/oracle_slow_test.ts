@@ -1,0 +1,115 @@
+import { describe, expect, test } from "vitest";
+import { checkListAppend } from "../../../../../coordinator/workbench/checkers/transactions/list_append.ts";
+import { checkRwRegister } from "../../../../../coordinator/workbench/checkers/transactions/rw_register.ts";
+import { ORACLE_MODELS, oracle } from "./oracle.ts";
+
+const WORKLOADS = [
+  ["txn_list_append", checkListAppend],
+  ["txn_rw_register", checkRwRegister],
+] as const;
+
+/** Histories on which Elle throws, because a key's longest read contains an unwritten element. */
+const ELLE_THREW = [74, 182, 218, 524, 710, 989, 1049, 1173];
+
+describe.each(WORKLOADS)("%s", (name, check) => {
+  const cases = oracle(name);
+
+  test("matches Elle's verdict, anomalies and weakest violated models", () => {
+    let compared = 0;
+    for (const { id, history, results } of cases) {
+      for (const model of ORACLE_MODELS) {
+        const recorded = results[model]!;
+        if (recorded.valid === "error") continue;
+        const { valid, anomalies, not } = check(history, { models: [model] });
+        expect(
+          { id, model, valid, anomalies: Object.keys(anomalies), not },
+          `history ${id}, ${model}`,
+        ).toEqual({
+          id,
+          model,
+          valid: recorded.maelstrom_valid ?? recorded.valid,
+          anomalies: recorded.anomalies!.toSorted(),
+          not: recorded.not ?? [],
+        });
+        compared++;
+      }
+    }
+    expect(compared).toBe(name === "txn_list_append" ? 1768 : 1800);
+  });
+
+  test("reports unwritten-value for histories on which Elle throws", () => {
+    const threw = cases.filter(({ results }) =>
+      Object.values(results).some(({ valid }) => valid === "error"),
+    );
+    expect(threw.map(({ id }) => id)).toEqual(name === "txn_list_append" ? ELLE_THREW : []);
+    for (const { history } of threw) {
+      for (const model of ORACLE_MODELS) {
+        const { valid, anomalies } = check(history, { models: [model] });
+        expect(valid).toBe(false);
+        expect(anomalies["unwritten-value"]![0]!.sentence).toMatch(
+          /no transaction wrote that value/,
+        );
+      }
+    }
+  });
+
+  test("strict mode differs from compat mode only as listed and never makes an invalid history valid", () => {
+    const differences: Record<string, number> = {};
+    for (const { history } of cases) {
+      for (const model of ORACLE_MODELS) {
+        const compat = check(history, { models: [model] });
+        const strict = check(history, { models: [model], mode: "strict" });
+        const lost = Object.keys(compat.anomalies).filter(
+          (anomaly) => !(anomaly in strict.anomalies),
+        );
+        const gained = Object.keys(strict.anomalies).filter(
+          (anomaly) => !(anomaly in compat.anomalies),
+        );
+        const changes = [
+          ...lost.map((anomaly) => `-${anomaly}`),
+          ...gained.map((anomaly) => `+${anomaly}`),
+        ];
+        for (const change of changes) differences[change] = (differences[change] ?? 0) + 1;
+        if (compat.valid === strict.valid) continue;
+        const verdictChange = `${compat.valid} to ${strict.valid}`;
+        differences[verdictChange] = (differences[verdictChange] ?? 0) + 1;
+      }
+    }
+    expect(differences).toEqual(DIFFERENCES[name]);
+  });
+});
+
+/**
+ * Number of (history, model) pairs in which strict mode adds or removes an anomaly or changes the
+ * verdict.
+ */
+const DIFFERENCES = {
+  txn_list_append: {
+    // Strict mode treats a read of null as an empty list.
+    "+internal": 4,
+    "+lost-update": 4,
+    "+unseen-own-write": 104,
+    "+unwritten-value": 68,
+    "true to false": 33,
+  },
+  txn_rw_register: {
+    // Strict mode includes observed indeterminate writes and orders versions by real time.
+    "+G-nonadjacent-item": 1,
+    "+G-nonadjacent-item-realtime": 1,
+    "+G-single-item-realtime": 48,
+    "+G2-item-realtime": 29,
+    "-G-single-item-realtime": 1,
+    // A version cycle discards the version order of only its own key.
+    "+G2-item": 2,
+    // A read of null followed by a read of another value.
+    "+internal": 20,
+    "+unseen-own-write": 172,
+    "+unwritten-value": 52,
+    // Now redundant, because a specific anomaly rules out the same model.
+    "-PL-1-cycle-exists": 8,
+    "-strong-PL-1-cycle-exists": 2,
+    // No transaction depends on another.
+    "false to unknown": 3,
+    "true to false": 83,
+  },
+};
