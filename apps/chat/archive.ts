@@ -1,5 +1,5 @@
 /**
- * The folder of a participant: who it is, and all events that it has seen.
+ * A participant's data directory: its private key and the journal of received events.
  *
  * @module
  */
@@ -11,13 +11,13 @@ import { Identity } from "./core/identity.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
 import { writeAtomically } from "../../robots/storage/write_atomically.ts";
 
-/** The private key in its folder. */
-const KEY = "identity.pem";
+/** File name of the private key. */
+const KEY_FILE = "identity.pem";
 
 export class Archive {
   readonly #directory: string;
-  /** Events that are in the journal. */
-  readonly #kept = new Set<string>();
+  /** Keys of the events already in the journal. */
+  readonly #persisted = new Set<string>();
   #journal: ChatJournal | undefined;
 
   constructor(directory: string) {
@@ -25,26 +25,26 @@ export class Archive {
   }
 
   /**
-   * Returns the events of earlier processes.
+   * Opens the journal and returns the stored events.
    *
-   * @throws UserError when the folder cannot be used.
+   * @throws UserError if the directory is unusable.
    */
   async open(): Promise<readonly ChatEvent[]> {
     this.#journal = await ChatJournal.open(this.#directory);
-    this.#kept.clear();
+    this.#persisted.clear();
     const events = [...this.#journal.events];
-    for (const event of events) this.#kept.add(eventKey(event));
+    for (const event of events) this.#persisted.add(eventKey(event));
     return events;
   }
 
-  /** The one of earlier processes, or a new one. */
+  /** Loads the stored identity, or creates and stores a new one. */
   async identity(): Promise<Identity> {
-    const path = join(this.#directory, KEY);
+    const path = join(this.#directory, KEY_FILE);
     if (existsSync(path)) {
       try {
         return Identity.from(readFileSync(path, "utf8"));
       } catch (error) {
-        throw new UserError(`cannot use the key ${path}: ${(error as Error).message}`);
+        throw new UserError(`cannot load private key ${path}: ${(error as Error).message}`);
       }
     }
     const identity = Identity.create();
@@ -52,15 +52,18 @@ export class Archive {
     return identity;
   }
 
-  /** Resolves when these events would survive a kill. After a failure it opens the journal again. */
-  async keep(events: readonly ChatEvent[]): Promise<void> {
+  /**
+   * Appends new events and resolves when they are durable. After a failure, the next call reopens
+   * the journal.
+   */
+  async persist(events: readonly ChatEvent[]): Promise<void> {
     if (this.#journal === undefined) await this.open();
     try {
       for (const event of events) {
         const key = eventKey(event);
-        if (this.#kept.has(key)) continue;
+        if (this.#persisted.has(key)) continue;
         this.#journal!.append(event);
-        this.#kept.add(key);
+        this.#persisted.add(key);
       }
       await this.#journal!.flush();
     } catch (error) {

@@ -1,5 +1,5 @@
 /**
- * What must hold in a chat, however its network and its members fail.
+ * Invariants of the simulated chat that must hold under any network or node faults.
  *
  * @module
  */
@@ -9,107 +9,113 @@ import type { Command } from "./core/decide.ts";
 import { type ChatEvent, eventKey } from "./core/event.ts";
 import type { Invariant, SystemNode } from "../../coordinator/simulator/world/system/system.ts";
 
-/** What somebody has said in this life. */
-export interface Said {
+/** An event created by a node in its current generation. */
+export interface SentEvent {
   readonly event: ChatEvent;
-  /** Whether it is promised to outlive its author. */
+  /** Whether the event was acknowledged as durable. */
   isAcknowledged: boolean;
 }
 
 export interface ChatSimNode extends SystemNode<Uint8Array, Command> {
   readonly chat: Chat;
-  readonly said: readonly Said[];
+  readonly sent: readonly SentEvent[];
 }
 
 type ChatInvariant = Invariant<ChatSimNode, Command>;
 
-/** Each event that another one speaks of is named as missing until it is there, and no longer. */
-export function gapsAreTrue(): ChatInvariant {
+/** Checks that a referenced event is reported as missing exactly until it arrives. */
+export function gapsAreAccurate(): ChatInvariant {
   return {
     name: "gaps_are_true",
-    operated({ node }) {
+    afterOperation({ node }) {
       const { events } = node.chat.conversation;
-      const here = new Set(events.map(eventKey));
-      const missing = new Set(named(node));
+      const present = new Set(events.map(eventKey));
+      const missing = new Set(missingKeys(node));
       for (const event of events) {
-        const silent = before(event).find((key) => !here.has(key) && !missing.has(key));
-        if (silent !== undefined) return `${silent} must be named as missing: it is not`;
+        const unreported = dependenciesOf(event).find(
+          (key) => !present.has(key) && !missing.has(key),
+        );
+        if (unreported !== undefined) return `missing event ${unreported} is not reported as a gap`;
       }
-      const wrong = [...missing].find((key) => here.has(key));
-      return wrong && `${wrong} must not be named as missing: it is there`;
+      const wrong = [...missing].find((key) => present.has(key));
+      return wrong && `event ${wrong} is present but reported as a gap`;
     },
-    ended(nodes) {
-      const there = new Set(
+    atEnd(nodes) {
+      const present = new Set(
         nodes.flatMap(({ node }) => node.chat.conversation.events.map(eventKey)),
       );
-      const left = nodes.flatMap(({ node }) => named(node)).find((key) => there.has(key));
-      return left && `no gap must be left that anybody could fill: ${left} is one`;
+      const left = nodes.flatMap(({ node }) => missingKeys(node)).find((key) => present.has(key));
+      return left && `event ${left} is still missing although another node has it`;
     },
   };
 }
 
-function named({ chat }: ChatSimNode): string[] {
+function missingKeys({ chat }: ChatSimNode): string[] {
   return chat.conversation.gaps.flatMap(({ author, from, to }) =>
     Array.from({ length: to - from + 1 }, (_, i) => `${author}/${from + i}`),
   );
 }
 
-/** What comes directly before an event: the last one of each author that its author had seen, and its own. */
-function before({ author, seq, seen }: ChatEvent): string[] {
+/**
+ * Returns the keys of an event's direct dependencies: its author's previous event and those in
+ * `seen`.
+ */
+function dependenciesOf({ author, seq, seen }: ChatEvent): string[] {
   const own = seq > 1 ? [`${author}/${seq - 1}`] : [];
   return [...own, ...Object.entries(seen).map(([other, last]) => `${other}/${last}`)];
 }
 
-/** No event is shown before one that its author had seen. */
+/** Checks that the timeline has no duplicates and orders each event after its dependencies. */
 export function inCausalOrder(): ChatInvariant {
   return {
     name: "causal_order",
-    operated({ node }) {
+    afterOperation({ node }) {
       const { timeline } = node.chat.conversation.now;
-      const places = new Map(timeline.map((event, i) => [eventKey(event), i]));
-      if (places.size < timeline.length) return "no event must be shown twice: one is";
-      const early = timeline.find((event, i) => before(event).some((key) => places.get(key)! > i));
-      return (
-        early && `${eventKey(early)} must come after all that its author had seen: it does not`
+      const indexes = new Map(timeline.map((event, i) => [eventKey(event), i]));
+      if (indexes.size < timeline.length) return "timeline contains a duplicate event";
+      const early = timeline.find((event, i) =>
+        dependenciesOf(event).some((key) => indexes.get(key)! > i),
       );
+      return early && `event ${eventKey(early)} appears before one of its dependencies`;
     },
   };
 }
 
-/** What was acknowledged is there in the end, and nothing is that nobody has said. */
-export function nothingUnsaid(): ChatInvariant {
-  const generations = new Set<readonly Said[]>();
+/**
+ * Checks that the final conversation contains every acknowledged event and no rejected or unsent
+ * ones.
+ */
+export function noLostOrPhantomEvents(): ChatInvariant {
+  const generations = new Set<readonly SentEvent[]>();
   return {
     name: "nothing_lost_nor_invented",
-    stepped({ node }) {
-      generations.add(node.said);
+    afterStep({ node }) {
+      generations.add(node.sent);
       return undefined;
     },
-    ended([any]) {
-      const there = new Set(any!.node.chat.conversation.events.map(eventKey));
-      const said = new Map([...generations].flat().map((one) => [eventKey(one.event), one]));
-      const lost = [...said].find(([key, one]) => one.isAcknowledged && !there.has(key));
-      if (lost !== undefined) return `${lost[0]} was acknowledged, so it must be there: it is not`;
-      const invented = [...there].find((key) => !said.has(key));
-      if (invented !== undefined) return `${invented} must have been said: it was not`;
-      const shown = JSON.stringify(any!.node.chat.conversation.events);
-      return /turned|F0RB1DDEN/.test(shown)
-        ? "what was refused must be nowhere: it is there"
-        : undefined;
+    atEnd([first]) {
+      const present = new Set(first!.node.chat.conversation.events.map(eventKey));
+      const sent = new Map([...generations].flat().map((one) => [eventKey(one.event), one]));
+      const lost = [...sent].find(([key, one]) => one.isAcknowledged && !present.has(key));
+      if (lost !== undefined) return `acknowledged event ${lost[0]} was lost`;
+      const phantom = [...present].find((key) => !sent.has(key));
+      if (phantom !== undefined) return `event ${phantom} is present but was never sent`;
+      const json = JSON.stringify(first!.node.chat.conversation.events);
+      return /turned|F0RB1DDEN/.test(json) ? "conversation contains a rejected message" : undefined;
     },
   };
 }
 
-/** Projections are the same when they are made anew, from events in another order. */
+/** Checks that replaying the events in reverse order produces the same projections. */
 export function projectionsAgree(): ChatInvariant {
   return {
     name: "projections_agree",
-    ended([any]) {
-      const { conversation } = any!.node.chat;
-      const again = new Conversation();
-      for (const event of conversation.events.toReversed()) again.receive(event, 0);
-      const isSame = textOf(again) === textOf(conversation);
-      return isSame ? undefined : "projections must not depend on the order of events: they do";
+    atEnd([first]) {
+      const { conversation } = first!.node.chat;
+      const rebuilt = new Conversation();
+      for (const event of conversation.events.toReversed()) rebuilt.receive(event, 0);
+      const isSame = textOf(rebuilt) === textOf(conversation);
+      return isSame ? undefined : "projections depend on the order in which events arrive";
     },
   };
 }

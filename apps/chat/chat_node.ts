@@ -1,21 +1,22 @@
 /**
- * A participant of a chat with its workers: moderation and intake of what is said here, and the projections of what
- * everybody says, which is also kept on disk. What is said waits in bounded queues; events wait in the log itself, where nothing gets lost.
+ * A chat participant and its workers. Local commands pass through bounded queues for moderation and
+ * intake. The projection and persistence workers read directly from the event log, so events are
+ * never dropped.
  *
  * @module
  */
 import { Chat } from "./core/chat.ts";
 import type { Command, Decision } from "./core/decide.ts";
 import { type ChatEvent, eventKey } from "./core/event.ts";
-import { Identity, isGenuine } from "./core/identity.ts";
+import { Identity, verifyEvent } from "./core/identity.ts";
 import { moderate } from "./core/moderate.ts";
 import type { Moderator } from "./core/moderation/moderator.ts";
 import { SharedLog } from "./core/shared_log.ts";
 import { type ChatView, viewOf, type ViewOptions } from "./core/view.ts";
-import { counted } from "../../robots/engine/format.ts";
-import { generationName } from "../../robots/crdt/lives.ts";
+import { pluralize } from "../../robots/engine/format.ts";
+import { generationName } from "../../robots/crdt/generations.ts";
 import type { FaultPlan } from "../../robots/faults/plan.ts";
-import { newGeneration } from "../../robots/engine/life_number.ts";
+import { newGeneration } from "../../robots/engine/generation.ts";
 import { Mesh } from "../../robots/mesh/mesh.ts";
 import { monotonicNowMs } from "../../robots/platform/clock.ts";
 import { sleep, withDeadline } from "../../robots/platform/deadline.ts";
@@ -25,34 +26,37 @@ import { BoundedQueue, type Handler, Worker } from "./worker.ts";
 
 export interface ChatNodeOptions {
   readonly open: OpenTransport;
-  /** Begins a moderator, and another one when that has failed. */
-  readonly moderator: () => Pick<Moderator, "judge">;
-  /** Keeps all events there, and who this is. @default in memory */
+  /** Creates a moderator. Called again if the moderator throws. */
+  readonly moderator: () => Pick<Moderator, "check">;
+  /** Directory for the identity and event history. @default in memory */
   readonly dir?: string | undefined;
-  /** Hears in words when a worker fails. */
-  readonly note: (line: string) => void;
-  /** Something may look different now. */
-  readonly changed: () => void;
+  /** Receives one-line notices, such as worker failures. */
+  readonly onNotice: (line: string) => void;
+  /** Called when the view may have changed. */
+  readonly onChange: () => void;
 }
 
-/** Commands that wait at a worker: more than a person types, and a second's work for a moderator. */
+/** Capacity of each command queue; about one second of moderation work. */
 const COMMANDS_MAX = 1000;
 
-/** After the disk has failed for good, events wait for so long until it is tried again. */
+/** Delay before retrying persistence after all attempts have failed. */
 const DISK_RETRY_MS = 10_000;
 
-/** For others to tell what they have, before events of earlier processes are told again. */
-const JOIN_MS = 2000;
+/** Maximum wait for the initial sync before stored events are republished. */
+const REPUBLISH_WAIT_MS = 2000;
 
-/** For others to tell what was said, before this one takes a name. Mostly it takes milliseconds; who is alone waits. */
-const HEAR_MS = 1000;
+/**
+ * Maximum wait for the initial sync before claiming a name. It usually takes milliseconds unless no
+ * peer is running.
+ */
+const JOIN_WAIT_MS = 1000;
 
-/** Events of earlier processes that are told without a pause for others. */
-const TOLD_AT_ONCE = 500;
+/** Number of stored events to republish before yielding to the event loop. */
+const EVENTS_PER_YIELD = 500;
 
-interface Given {
+interface PendingCommand {
   readonly command: Command;
-  readonly answer: (decision: Decision) => void;
+  readonly respond: (decision: Decision) => void;
 }
 
 export class ChatNode implements AsyncDisposable {
@@ -60,20 +64,20 @@ export class ChatNode implements AsyncDisposable {
   readonly mesh: Mesh;
   readonly #transport: ChatTransport;
   readonly #options: ChatNodeOptions;
-  /** All events, in the order in which they came. */
+  /** All events in arrival order. */
   readonly #events: ChatEvent[] = [];
-  /** How many of them the projections have. */
+  /** Number of events applied to the projections. */
   #projected = 0;
-  readonly #commands = new BoundedQueue<Given>(COMMANDS_MAX);
-  readonly #moderated = new BoundedQueue<Given>(COMMANDS_MAX);
-  readonly #moderation: Worker<Given>;
-  readonly #intake: Worker<Given>;
+  readonly #commands = new BoundedQueue<PendingCommand>(COMMANDS_MAX);
+  readonly #moderated = new BoundedQueue<PendingCommand>(COMMANDS_MAX);
+  readonly #moderation: Worker<PendingCommand>;
+  readonly #intake: Worker<PendingCommand>;
   readonly #projections: Worker<ChatEvent>;
   readonly #archive: Archive | undefined;
   readonly #persistence: Worker<number> | undefined;
-  /** How many events are on disk. */
-  #kept = 0;
-  #keepAfterMs = 0;
+  /** Number of events on disk. */
+  #persisted = 0;
+  #retryPersistAtMs = 0;
 
   private constructor(
     mesh: Mesh,
@@ -87,79 +91,79 @@ export class ChatNode implements AsyncDisposable {
     this.chat = chat;
     this.#transport = transport;
     this.#options = options;
-    const { note: failed } = options;
+    const { onNotice: onError } = options;
     this.#moderation = new Worker({
       name: "moderation",
       take: () => this.#commands.take(),
-      begin: () => this.#moderate(),
-      failed,
-      gaveUp: refuse,
+      createHandler: () => this.#moderate(),
+      onError,
+      onGiveUp: refuse,
     });
     this.#intake = new Worker({
       name: "intake",
       take: () => this.#moderated.take(),
-      begin: () => (given) => this.#take(given),
-      failed,
-      gaveUp: refuse,
+      createHandler: () => (pending) => this.#execute(pending),
+      onError,
+      onGiveUp: refuse,
     });
-    this.#persistence = archive && this.#keepIn(archive);
+    this.#persistence = archive && this.#createPersistenceWorker(archive);
     this.#projections = new Worker({
       name: "projections",
       take: () => this.#events[this.#projected],
-      begin: () => this.#project(),
-      failed,
-      gaveUp: (event, reason) => {
+      createHandler: () => this.#project(),
+      onError,
+      onGiveUp: (event, reason) => {
         this.#projected += 1;
-        failed(`cannot show ${eventKey(event)}: ${reason}`);
+        onError(`cannot display event ${eventKey(event)}: ${reason}`);
       },
     });
   }
 
   static async open(options: ChatNodeOptions): Promise<ChatNode> {
     const archive = options.dir === undefined ? undefined : new Archive(options.dir);
-    const past = (await archive?.open()) ?? [];
+    const stored = (await archive?.open()) ?? [];
     const identity = (await archive?.identity()) ?? Identity.create();
     const { id } = identity;
     const author = generationName({ id, generation: newGeneration(Date.now(), Math.random) });
     const transport = await options.open(id, author);
     const mesh = await Mesh.open({ id, transport: transport.transport, peers: transport.peers });
-    const log = new SharedLog(mesh.map<ChatEvent>("chat"), isGenuine);
+    const log = new SharedLog(mesh.map<ChatEvent>("chat"), verifyEvent);
     const chat = new Chat({
       author,
       log,
       nowMs: () => mesh.nowMs(),
       wallMs: Date.now,
-      steadyMs: monotonicNowMs,
+      monotonicMs: monotonicNowMs,
       sign: (event) => identity.sign(event),
     });
     const node = new ChatNode(mesh, chat, transport, archive, options);
-    log.follow((event) => node.#arrive(event));
-    for (const event of past) log.recall(event);
-    // It may be closed before.
-    tellAgain(past, log, mesh).catch(() => {});
-    mesh.attach(() => chat.attachment);
-    mesh.on("note", ({ id: from, bytes }) => {
-      chat.attached(from, bytes);
-      options.changed();
+    log.subscribe((event) => node.#onEvent(event));
+    for (const event of stored) log.deliver(event);
+    // Republishing fails harmlessly if the node closes first.
+    republish(stored, log, mesh).catch(() => {});
+    mesh.setProbePayload(() => chat.probePayload);
+    mesh.on("probePayload", ({ id: from, bytes }) => {
+      chat.receiveProbePayload(from, bytes);
+      options.onChange();
     });
-    mesh.on("peer", options.changed);
-    mesh.on("ended", ({ message }) => options.note(message));
+    mesh.on("peer", options.onChange);
+    mesh.on("nameConflict", ({ message }) => options.onNotice(message));
     return node;
   }
 
-  /** Gives a command. The answer says what became of it. */
-  perform(command: Command): Promise<Decision> {
-    return new Promise((answer) => {
-      offer(this.#commands, this.#moderation, { command, answer });
+  /** Queues a command and resolves when it has been accepted or rejected. */
+  execute(command: Command): Promise<Decision> {
+    return new Promise((respond) => {
+      offer(this.#commands, this.#moderation, { command, respond });
     });
   }
 
   view(options: Pick<ViewOptions, "order" | "until" | "last"> = {}): ChatView {
-    const living = this.mesh.peers.filter(
+    const reachable = this.mesh.peers.filter(
       ({ status }) => status === "alive" || status === "suspect",
     );
-    const heard = new Set([this.mesh.id, ...living.map(({ id }) => id)]);
-    const isAlive = (id: string): boolean => heard.has(id);
+    const reachableIds = new Set([this.mesh.id, ...reachable.map(({ id }) => id)]);
+    const isAlive = (id: string): boolean => reachableIds.has(id);
     return viewOf(this.chat.conversation, { ...options, nowMs: monotonicNowMs(), isAlive });
   }
 
@@ -182,82 +186,93 @@ export class ChatNode implements AsyncDisposable {
     return this.close();
   }
 
-  #arrive(event: ChatEvent): void {
+  #onEvent(event: ChatEvent): void {
     this.#events.push(event);
     void this.#projections.wake();
     void this.#persistence?.wake();
   }
 
-  /** Answers when what was said is in the log, and on disk where there is one. */
-  async #take({ command, answer }: Given): Promise<void> {
-    if (command.kind === "join") await this.#hear();
-    const decision = this.chat.perform(command);
-    if (this.#persistence === undefined) answer(decision);
-    else void this.#persistence.wake().then(() => answer(decision));
+  /** Executes a command and responds once its events are in the log and, if enabled, on disk. */
+  async #execute({ command, respond }: PendingCommand): Promise<void> {
+    if (command.kind === "join") await this.#awaitInitialSync();
+    const decision = this.chat.execute(command);
+    if (this.#persistence === undefined) respond(decision);
+    else void this.#persistence.wake().then(() => respond(decision));
   }
 
-  /** Who joins must come after all who are there, also with a slow clock: else it would take their names. */
-  async #hear(): Promise<void> {
+  /**
+   * Waits for existing events, so that a join is ordered after them. Otherwise a slow clock could
+   * steal a name.
+   */
+  async #awaitInitialSync(): Promise<void> {
     if (this.#transport.peers.length === 0) return;
-    await withDeadline(this.mesh.joined(), HEAR_MS, "joining").catch(() => {});
+    await withDeadline(this.mesh.joined(), JOIN_WAIT_MS, "joining").catch(() => {});
     await this.#projections.wake();
   }
 
-  #keepIn(archive: Archive): Worker<number> {
-    const { note } = this.#options;
+  #createPersistenceWorker(archive: Archive): Worker<number> {
+    const { onNotice } = this.#options;
     return new Worker({
       name: "persistence",
       take: () => {
         const { length } = this.#events;
-        return this.#kept < length && monotonicNowMs() >= this.#keepAfterMs ? length : undefined;
+        return this.#persisted < length && monotonicNowMs() >= this.#retryPersistAtMs
+          ? length
+          : undefined;
       },
-      begin: () => async (count) => {
-        await archive.keep(this.#events.slice(this.#kept, count));
-        this.#kept = count;
+      createHandler: () => async (count) => {
+        await archive.persist(this.#events.slice(this.#persisted, count));
+        this.#persisted = count;
       },
-      failed: note,
-      gaveUp: (count, reason) => {
-        this.#keepAfterMs = monotonicNowMs() + DISK_RETRY_MS;
-        note(`${counted(count - this.#kept, "event")} not on disk yet: ${reason}`);
+      onError: onNotice,
+      onGiveUp: (count, reason) => {
+        this.#retryPersistAtMs = monotonicNowMs() + DISK_RETRY_MS;
+        onNotice(`cannot persist ${pluralize(count - this.#persisted, "event")} yet: ${reason}`);
       },
     });
   }
 
-  #moderate(): Handler<Given> {
+  #moderate(): Handler<PendingCommand> {
     const moderator = this.#options.moderator();
-    return ({ command, answer }) => {
+    return ({ command, respond }) => {
       const moderated = moderate(command, moderator);
-      if (moderated.kind === "refused") answer(moderated);
-      else offer(this.#moderated, this.#intake, { command: moderated, answer });
+      if (moderated.kind === "refused") respond(moderated);
+      else offer(this.#moderated, this.#intake, { command: moderated, respond });
     };
   }
 
-  /** Begins with all that was there: a projection can always be made anew. */
+  /**
+   * Rebuilds the projections from the events applied so far and returns the handler for new events.
+   */
   #project(): Handler<ChatEvent> {
     this.chat.rebuild(this.#events.slice(0, this.#projected));
     return (event) => {
       this.chat.receive(event);
       this.#projected += 1;
-      this.#options.changed();
+      this.#options.onChange();
     };
   }
 }
 
-function refuse({ answer }: Given, reason: string): void {
-  answer({ kind: "refused", reason: `cannot do this now: ${reason}` });
+function refuse({ respond }: PendingCommand, reason: string): void {
+  respond({ kind: "refused", reason: `cannot process command: ${reason}` });
 }
 
-function offer(queue: BoundedQueue<Given>, worker: Worker<Given>, given: Given): void {
-  if (queue.offer(given)) void worker.wake();
-  else refuse(given, `${COMMANDS_MAX} others wait already, so try again later`);
+function offer(
+  queue: BoundedQueue<PendingCommand>,
+  worker: Worker<PendingCommand>,
+  pending: PendingCommand,
+): void {
+  if (queue.offer(pending)) void worker.wake();
+  else refuse(pending, `queue is full (${COMMANDS_MAX} pending); retry later`);
 }
 
-/** What is kept here may be nowhere else any more. */
-async function tellAgain(past: readonly ChatEvent[], log: SharedLog, mesh: Mesh): Promise<void> {
-  if (past.length === 0) return;
-  await withDeadline(mesh.joined(), JOIN_MS, "joining").catch(() => {});
-  for (const [i, event] of past.entries()) {
-    if (i % TOLD_AT_ONCE === 0) await sleep(0);
+/** Publishes stored events to the mesh, since this node may hold the only copy. */
+async function republish(stored: readonly ChatEvent[], log: SharedLog, mesh: Mesh): Promise<void> {
+  if (stored.length === 0) return;
+  await withDeadline(mesh.joined(), REPUBLISH_WAIT_MS, "joining").catch(() => {});
+  for (const [i, event] of stored.entries()) {
+    if (i % EVENTS_PER_YIELD === 0) await sleep(0);
     log.append(event);
   }
 }

@@ -1,50 +1,49 @@
 /**
- * A chat in the browser: who has what, and what each one lacks, for all that is known here.
+ * Serves a live page that shows which participants have received each chat message.
  *
  * @module
  */
 import { readFileSync } from "node:fs";
-import { fileURLToPath } from "node:url";
-import { type ChatEvent, shownMsOf } from "./core/event.ts";
-import { counted } from "../../robots/engine/format.ts";
+import { type ChatEvent, displayTimeMs } from "./core/event.ts";
+import { pluralize } from "../../robots/engine/format.ts";
 import { LiveFeed } from "../../coordinator/ui/web/live_feed.ts";
 import { serveLive } from "../../coordinator/ui/web/live_server.ts";
-import type { ChatPicture, ChatRow, Place } from "./client.ts";
+import type { ChatSnapshot, ChatRow, DeliveryStatus } from "./page_data.ts";
 import { html } from "../../coordinator/ui/web/html.ts";
 import type { PageServer } from "../../coordinator/ui/web/http_server.ts";
-import { inlineModules } from "../../coordinator/ui/web/inline_modules.ts";
-import { renderedPage } from "../../coordinator/ui/web/page.ts";
+import { loadPageScript } from "../../coordinator/ui/web/page_script.ts";
+import { renderDocument } from "../../coordinator/ui/web/page.ts";
 import type { ChatNode } from "./chat_node.ts";
 import { contentOf, gapText, stateText } from "./screen.ts";
 
-/** What people look through, and a browser lays out in a frame. */
+/** Row limit that keeps the table readable and its layout within one frame. */
 const ROWS_MAX = 200;
 
-/** Between two pictures. */
-const PAUSE_MS = 200;
+/** Interval between snapshots. */
+const REFRESH_MS = 200;
 
 const TIME_CHARACTERS = 8;
 
 /**
- * Shows the chat of a participant until it is closed.
+ * Serves the page for `node` until the returned server is closed.
  *
- * @throws UserError when the port is not to be had.
+ * @throws UserError if the port is unavailable.
  */
 export async function serveChat(node: ChatNode, port: number, host: string): Promise<PageServer> {
   const feed = new LiveFeed();
   let last = "";
-  const say = (): void => {
-    const picture = pictureOf(node);
-    const text = JSON.stringify(picture);
+  const publish = (): void => {
+    const snapshot = snapshotOf(node);
+    const text = JSON.stringify(snapshot);
     if (text === last) return;
     last = text;
-    // Who comes late needs the newest picture alone.
-    feed.forget();
-    feed.say("chat", picture);
+    // New subscribers need only the latest snapshot.
+    feed.clearHistory();
+    feed.publish("chat", snapshot);
   };
-  const server = await serveLive({ feed, page: page(), port, host });
-  say();
-  const timer = setInterval(say, PAUSE_MS);
+  const server = await serveLive({ feed, page: await page(), port, host });
+  publish();
+  const timer = setInterval(publish, REFRESH_MS);
   return {
     url: server.url,
     close: async () => {
@@ -54,41 +53,47 @@ export async function serveChat(node: ChatNode, port: number, host: string): Pro
   };
 }
 
-function pictureOf(node: ChatNode): ChatPicture {
+function snapshotOf(node: ChatNode): ChatSnapshot {
   const { rows, participants, missing, isStable } = node.view();
   const all = [...participants].sort((a, b) => a.label.localeCompare(b.label, "en"));
-  const placesOf = ({ author, seq }: ChatEvent): Place[] =>
-    all.map(({ lacks }) => {
-      if (lacks === undefined) return "has not said";
-      const isLacked = lacks.some(
+  const deliveriesOf = ({ author, seq }: ChatEvent): DeliveryStatus[] =>
+    all.map(({ missing: gaps }) => {
+      if (gaps === undefined) return "unknown";
+      const isMissing = gaps.some(
         (gap) => gap.author === author && gap.from <= seq && seq <= gap.to,
       );
-      return isLacked ? "lacks it" : "has it";
+      return isMissing ? "missing" : "received";
     });
-  const shown = rows.map((row): ChatRow => {
+  const chatRows = rows.map((row): ChatRow => {
     if (row.kind === "gap")
-      return { time: "", who: "", what: gapText(row), isStable: false, places: [] };
-    const { event, label: who, isStable: isOld } = row;
-    const time = new Date(shownMsOf(event)).toTimeString().slice(0, TIME_CHARACTERS);
-    return { time, who, what: contentOf(event), isStable: isOld, places: placesOf(event) };
+      return { time: "", author: "", text: gapText(row), isStable: false, deliveries: [] };
+    const { event, label: author, isStable: isRowStable } = row;
+    const time = new Date(displayTimeMs(event)).toTimeString().slice(0, TIME_CHARACTERS);
+    return {
+      time,
+      author,
+      text: contentOf(event),
+      isStable: isRowStable,
+      deliveries: deliveriesOf(event),
+    };
   });
   return {
     participants: all.map((each) => ({ label: each.label, state: stateText(each) })),
-    rows: shown.slice(-ROWS_MAX),
+    rows: chatRows.slice(-ROWS_MAX),
     summary:
       missing > 0
-        ? `${counted(missing, "message")} missing here`
+        ? `${pluralize(missing, "message")} missing here`
         : isStable
-          ? "Nothing is missing, for all that is known here"
-          : "Something has just changed",
+          ? "No known gaps"
+          : "Recently updated",
   };
 }
 
-function page(): string {
-  return renderedPage({
+async function page(): Promise<string> {
+  return renderDocument({
     title: "hearsay: chat",
     style: readFileSync(new URL("page.css", import.meta.url), "utf8"),
-    script: inlineModules(fileURLToPath(new URL("client.ts", import.meta.url))),
+    script: await loadPageScript(new URL("client.ts", import.meta.url)),
     main: html`<main>
       <p class="hint">
         <strong id="title">hearsay chat</strong>

@@ -1,58 +1,42 @@
 /**
- * The program of a page about a chat: the timelines of all participants side by side.
+ * Browser script of `hearsay chat watch`: shows the timelines of all participants side by side.
  *
  * @module
  */
-import { element, find, type PageElement } from "../../coordinator/ui/web/client/dom.ts";
-import { type LiveBrowser, serverEvents } from "../../coordinator/ui/web/client/server_events.ts";
+import { element, find } from "../../coordinator/ui/web/client/dom.ts";
+import { subscribeToEvents } from "../../coordinator/ui/web/client/server_events.ts";
+import type { ChatSnapshot, ChatRow } from "./page_data.ts";
 
-/** A chat as its page shows it. */
-export interface ChatPicture {
-  readonly participants: readonly { readonly label: string; readonly state: string }[];
-  readonly rows: readonly ChatRow[];
-  /** How complete all this is, in words. */
-  readonly summary: string;
+function renderRow({ time, author, text, isStable, deliveries }: ChatRow): HTMLElement {
+  const row = element("tr", "", time === "" ? "lost" : isStable ? "" : "fresh");
+  const cells = deliveries.map((status) => {
+    const cell = element("td", "", `delivery ${status}`);
+    cell.setAttribute("aria-label", status);
+    return cell;
+  });
+  row.append(
+    element("td", time, "time"),
+    element("td", author, "who"),
+    element("td", text),
+    ...cells,
+  );
+  return row;
 }
 
-export interface ChatRow {
-  /** Empty for what is missing here. */
-  readonly time: string;
-  readonly who: string;
-  readonly what: string;
-  readonly isStable: boolean;
-  /** For each participant: whether it has this. Nothing for what is missing here. */
-  readonly places: readonly Place[];
+function render(data: string): void {
+  const { participants, rows, summary } = JSON.parse(data) as ChatSnapshot;
+  const headers = participants.map(({ label, state }) => {
+    const header = element("th", label, "delivery");
+    header.append(element("small", state));
+    return header;
+  });
+  const messagesHeader = element("th", "Messages");
+  messagesHeader.setAttribute("colspan", "3");
+  const top = element("tr");
+  top.append(messagesHeader, ...headers);
+  find("#timelines thead").replaceChildren(top);
+  find("#timelines tbody").replaceChildren(...rows.map(renderRow));
+  find("#summary").textContent = summary;
 }
 
-export type Place = "has it" | "lacks it" | "has not said";
-
-export function start(browser: LiveBrowser): void {
-  const make = (name: string, text = "", className = ""): PageElement =>
-    element(browser, name, text, className);
-  const rowOf = ({ time, who, what, isStable, places }: ChatRow): PageElement => {
-    const row = make("tr", "", time === "" ? "lost" : isStable ? "" : "fresh");
-    const cells = places.map((place) => {
-      const cell = make("td", "", `place ${place.replaceAll(" ", "-")}`);
-      cell.setAttribute("aria-label", place);
-      return cell;
-    });
-    row.append(make("td", time, "time"), make("td", who, "who"), make("td", what), ...cells);
-    return row;
-  };
-  const show = (data: string): void => {
-    const { participants, rows, summary } = JSON.parse(data) as ChatPicture;
-    const heads = participants.map(({ label, state }) => {
-      const head = make("th", label, "place");
-      head.append(make("small", state));
-      return head;
-    });
-    const talk = make("th", "Everything that was said");
-    talk.setAttribute("colspan", "3");
-    const top = make("tr");
-    top.append(talk, ...heads);
-    find(browser, "#timelines thead").replaceChildren(top);
-    find(browser, "#timelines tbody").replaceChildren(...rows.map(rowOf));
-    find(browser, "#summary").textContent = summary;
-  };
-  serverEvents(browser, { chat: show });
-}
+subscribeToEvents({ chat: render });

@@ -1,5 +1,6 @@
 /**
- * A chat over Redis Streams: each participant has an inbox there, and finds the others in a list.
+ * Chat transport over Redis Streams. Each participant has an inbox stream and discovers peers
+ * through a roster hash.
  *
  * @module
  */
@@ -10,10 +11,16 @@ import { close, connect, whenReady } from "../../robots/redis/connect.ts";
 import { type RunName, runKeys } from "../../robots/redis/keys.ts";
 import type { OpenTransport } from "./transports.ts";
 
-/** Who has not said for so long that it is there is left out, and its inbox goes. */
+/**
+ * A participant that sends no heartbeat for this long is removed from the roster, and its inbox
+ * expires.
+ */
 const LEASE_MS = 30_000;
 
-/** Faults happen to messages, since Redis loses none. */
+/**
+ * Returns a Redis transport factory. Faults are injected per message, since Redis itself drops
+ * none.
+ */
 export function overRedis(url: string, chat: RunName): OpenTransport {
   return async (id, generation) => {
     const self = robotId(id);
@@ -22,23 +29,23 @@ export function overRedis(url: string, chat: RunName): OpenTransport {
     const blocking = connect(url, { role: "blocking", name: `hearsay-chat-${id}` });
     await Promise.all([whenReady(commands), whenReady(blocking)]);
     const redisMs = async (): Promise<number> => Number((await commands.time())[0]) * 1000;
-    const appear = async (): Promise<void> => {
+    const heartbeat = async (): Promise<void> => {
       await commands.hset(keys.roster, id, await redisMs());
       await commands.pexpire(keys.inbox(self), LEASE_MS);
     };
-    await appear();
-    const timer = setInterval(() => void appear().catch(() => {}), LEASE_MS / 3);
+    await heartbeat();
+    const timer = setInterval(() => void heartbeat().catch(() => {}), LEASE_MS / 3);
     const roster = Object.entries(await commands.hgetall(keys.roster));
     const sinceMs = (await redisMs()) - LEASE_MS;
-    const gone = roster.filter(([, atMs]) => Number(atMs) < sinceMs).map(([name]) => name);
-    if (gone.length > 0) await commands.hdel(keys.roster, ...gone);
+    const expired = roster.filter(([, atMs]) => Number(atMs) < sinceMs).map(([name]) => name);
+    if (expired.length > 0) await commands.hdel(keys.roster, ...expired);
     const inboxKey = (robot: RobotId): string => keys.inbox(robot);
     const inner = new RedisStreamsTransport({ self, commands, blocking, inboxKey });
     const faults = new FaultyTransport({ inner, seed: generation });
     return {
       transport: faults,
       faults,
-      peers: roster.map(([name]) => name).filter((name) => name !== id && !gone.includes(name)),
+      peers: roster.map(([name]) => name).filter((name) => name !== id && !expired.includes(name)),
       async close() {
         clearInterval(timer);
         await commands.hdel(keys.roster, id).catch(() => {});

@@ -1,13 +1,14 @@
 /**
- * A chat as lines of a terminal. Pure: texts of others are shown as text, whatever is in them.
+ * Pure rendering of a chat view as terminal lines. Control characters in untrusted text are
+ * neutralized.
  *
  * @module
  */
-import { countIn } from "./core/authors.ts";
-import { type ChatEvent, shownMsOf } from "./core/event.ts";
+import { countMissing } from "./core/authors.ts";
+import { type ChatEvent, displayTimeMs } from "./core/event.ts";
 import type { ChatView, Presence, Row } from "./core/view.ts";
-import { nodeOf } from "../../robots/crdt/lives.ts";
-import { counted } from "../../robots/engine/format.ts";
+import { nodeOf } from "../../robots/crdt/generations.ts";
+import { pluralize } from "../../robots/engine/format.ts";
 import type { Glyphs } from "../../coordinator/ui/terminal/glyphs.ts";
 import {
   clipLine,
@@ -22,11 +23,11 @@ export interface ScreenOptions {
   readonly columns: number;
   readonly lines: number;
   readonly glyphs: Glyphs;
-  /** Its public key. */
+  /** Public key of the local participant. */
   readonly self: string;
-  /** What the last command answered. */
+  /** Output of the last command. */
   readonly notes: readonly string[];
-  /** What else is worth a word: faults, cuts, another order. */
+  /** Status lines for active faults, partitions and view settings. */
   readonly mode: readonly string[];
 }
 
@@ -34,64 +35,66 @@ const LABEL_COLUMNS = 12;
 const TIME_COLUMNS = 8;
 const MARGIN = 1 + TIME_COLUMNS + 2 + LABEL_COLUMNS + 1;
 
-/** Of participants, as they came. */
+/** Colors assigned to participants in order of appearance. */
 const COLORS: readonly TextStyle[] = ["cyan", "magenta", "green", "blue"];
 
-/** All lines but that for typing. */
+/** Renders the whole screen except the input line. */
 export function screenOf(view: ChatView, options: ScreenOptions): TerminalLine[] {
   const { columns, lines, glyphs, notes } = options;
-  const foot = [
-    ...notesIn(Math.max(0, lines - 5), notes).map((note) => [span(` ${plainText(note)}`, "cyan")]),
+  const footer = [
+    ...truncateNotes(Math.max(0, lines - 5), notes).map((note) => [
+      span(` ${plainText(note)}`, "cyan"),
+    ]),
     ...statusLines(view, options),
   ];
-  const room = Math.max(0, lines - foot.length - 2);
+  const height = Math.max(0, lines - footer.length - 2);
   const colors = new Map(
     view.participants.map(({ id }, i) => [id, COLORS[i % COLORS.length]] as const),
   );
-  const shown: TerminalLine[] = [];
-  for (let i = view.rows.length - 1; i >= 0 && shown.length < room; i--)
-    shown.unshift(...rowLines(view.rows[i]!, colors, options));
-  const talk = shown.slice(Math.max(0, shown.length - room));
-  const rest = Array.from({ length: room - talk.length }, () => []);
-  return [titleLine(view, options), [], ...talk, ...rest, ...foot].map((line) =>
+  const visible: TerminalLine[] = [];
+  for (let i = view.rows.length - 1; i >= 0 && visible.length < height; i--)
+    visible.unshift(...rowLines(view.rows[i]!, colors, options));
+  const transcript = visible.slice(Math.max(0, visible.length - height));
+  const rest = Array.from({ length: height - transcript.length }, () => []);
+  return [titleLine(view, options), [], ...transcript, ...rest, ...footer].map((line) =>
     clipLine(line, columns, glyphs.ellipsis),
   );
 }
 
-function notesIn(room: number, notes: readonly string[]): readonly string[] {
-  if (notes.length <= room) return notes;
-  const shown = notes.slice(0, Math.max(0, room - 1));
-  return [...shown, `${notes.length - shown.length} more lines need a higher window`];
+function truncateNotes(height: number, notes: readonly string[]): readonly string[] {
+  if (notes.length <= height) return notes;
+  const visible = notes.slice(0, Math.max(0, height - 1));
+  return [...visible, `${notes.length - visible.length} more lines (enlarge the window)`];
 }
 
-/** More names do not fit. */
+/** Maximum number of names in the title line. */
 const NAMES_MAX = 5;
 
 function titleLine(
   { participants }: ChatView,
   { self, columns, glyphs }: ScreenOptions,
 ): TerminalLine {
-  const own = participants.find(({ id }) => id === self);
+  const local = participants.find(({ id }) => id === self);
   const others = participants.filter(({ id, status }) => id !== self && status !== "away");
-  const silent = others.filter(({ status }) => status === "silent").length;
+  const unreachable = others.filter(({ status }) => status === "unreachable").length;
   const names =
     others.length <= NAMES_MAX
       ? others.map(presenceText).join(glyphs.separator)
-      : `${others.length - silent} others${silent > 0 ? `, ${silent} silent` : ""}`;
-  const left = [span(" hearsay chat", "bold"), span(`  ${plainText(own?.label ?? "")}`)];
+      : `${others.length - unreachable} others${unreachable > 0 ? `, ${unreachable} unreachable` : ""}`;
+  const left = [span(" hearsay chat", "bold"), span(`  ${plainText(local?.label ?? "")}`)];
   return justify(left, [span(`${names} `)], columns);
 }
 
 export function presenceText(presence: Presence): string {
   const state = stateText(presence);
-  return `${plainText(presence.label)}${state === "here" ? "" : ` (${state})`}`;
+  return `${plainText(presence.label)}${state === "online" ? "" : ` (${state})`}`;
 }
 
-/** `here`, `lacks 2`, `silent, lacks 2`. */
-export function stateText({ status, lacks = [] }: Presence): string {
-  const count = status === "away" ? 0 : countIn(lacks);
+/** Formats a participant's status, such as `online`, `missing 2` or `unreachable, missing 2`. */
+export function stateText({ status, missing = [] }: Presence): string {
+  const count = status === "away" ? 0 : countMissing(missing);
   if (count === 0) return status;
-  return status === "here" ? `lacks ${count}` : `${status}, lacks ${count}`;
+  return status === "online" ? `missing ${count}` : `${status}, missing ${count}`;
 }
 
 function rowLines(
@@ -104,15 +107,15 @@ function rowLines(
     return [[span(`${" ".repeat(MARGIN)}${glyphs.ellipsis} ${gapText(row)}`, "yellow")]];
   const { event, isStable } = row;
   const label = plainText(row.label);
-  const time = new Date(shownMsOf(event)).toTimeString().slice(0, TIME_COLUMNS);
+  const time = new Date(displayTimeMs(event)).toTimeString().slice(0, TIME_COLUMNS);
   const [first = "", ...rest] = wrap(contentOf(event), columns - MARGIN);
-  const isSaid = event.kind === "message";
-  const style = isSaid && isStable ? undefined : "dim";
+  const isMessage = event.kind === "message";
+  const style = isMessage && isStable ? undefined : "dim";
   const color = colors.get(nodeOf(event.author));
   return [
     [
       span(` ${time}  `, "dim"),
-      span(padText(clipLabel(label, glyphs), LABEL_COLUMNS), isSaid ? color : "dim"),
+      span(padText(clipLabel(label, glyphs), LABEL_COLUMNS), isMessage ? color : "dim"),
       span(` ${first}`, style),
     ],
     ...rest.map((text) => [span(" ".repeat(MARGIN) + text, style)]),
@@ -125,17 +128,17 @@ function clipLabel(label: string, { ellipsis }: Glyphs): string {
     .join("");
 }
 
-/** `3 messages of bob are missing`. */
+/** Formats a gap, such as `3 messages from bob are missing`. */
 export function gapText({ label, gap: { from, to } }: Extract<Row, { kind: "gap" }>): string {
   const count = to - from + 1;
-  return `${counted(count, "message")} of ${plainText(label)} ${count === 1 ? "is" : "are"} missing`;
+  return `${pluralize(count, "message")} from ${plainText(label)} ${count === 1 ? "is" : "are"} missing`;
 }
 
-/** What an event says, as a person would. */
+/** Returns the display text of an event. */
 export function contentOf(event: ChatEvent): string {
   if (event.kind === "message") return plainText(event.text);
   if (event.kind === "left") return "has left";
-  return event.kind === "joined" ? "has joined" : `is now called ${plainText(event.name)}`;
+  return event.kind === "joined" ? "has joined" : `is now known as ${plainText(event.name)}`;
 }
 
 function wrap(text: string, columns: number): string[] {
@@ -155,17 +158,17 @@ function statusLines(
   { self, mode, glyphs }: ScreenOptions,
 ): TerminalLine[] {
   const behind = participants.filter(
-    ({ id, status, lacks = [] }) => id !== self && status === "here" && lacks.length > 0,
+    ({ id, status, missing: gaps = [] }) => id !== self && status === "online" && gaps.length > 0,
   );
   const names = behind.map(({ label }) => plainText(label));
-  const who = names.length > 2 ? `${names.length} others` : names.join(" and ");
+  const subject = names.length > 2 ? `${names.length} others` : names.join(" and ");
   const [text, style]: [string, TextStyle] =
     missing > 0
-      ? [`incomplete: ${counted(missing, "message")} missing here`, "yellow"]
+      ? [`incomplete: ${pluralize(missing, "message")} missing here`, "yellow"]
       : isStable
-        ? ["stable: nothing is missing, for all that is known here", "green"]
-        : ["provisional: something has just changed", "cyan"];
-  const lacking = `${who} ${names.length === 1 ? "lacks" : "lack"} some`;
-  const status = [text, ...(names.length > 0 ? [lacking] : [])].join(glyphs.separator);
+        ? ["stable: no known gaps", "green"]
+        : ["provisional: recently updated", "cyan"];
+  const lagText = `${subject} ${names.length === 1 ? "is" : "are"} behind`;
+  const status = [text, ...(names.length > 0 ? [lagText] : [])].join(glyphs.separator);
   return [[span(` ${status}`, style)], ...mode.map((each) => [span(` ${each}`, "red")])];
 }

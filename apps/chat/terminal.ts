@@ -1,6 +1,5 @@
 /**
- * The whole terminal as a chat: it is painted anew when something has changed, with the line that is being typed at the
- * bottom.
+ * Full-screen terminal UI that repaints on change and keeps the input line at the bottom.
  *
  * @module
  */
@@ -15,32 +14,32 @@ const LEAVE = `${ESC}?1049l`;
 const BEGIN_UPDATE = `${ESC}?2026h`;
 const END_UPDATE = `${ESC}?2026l`;
 
-/** Ten pictures a second look alive and cost little. */
+/** Ten frames per second is responsive and uses little CPU. */
 const FRAME_MS = 100;
 
 const CLOCK_MS = 1000;
 
 const PROMPT = " > ";
 
-/** Of a terminal that does not say how large it is. */
+/** Fallback size for terminals that do not report one. */
 const COLUMNS = 80;
 const ROWS = 24;
 
 export interface ChatTerminalOptions {
   readonly color: boolean;
-  /** What to show in so many columns and lines. */
+  /** Renders the screen at the given size. */
   readonly draw: (columns: number, lines: number) => readonly TerminalLine[];
-  readonly line: (line: string) => void;
+  readonly onLine: (line: string) => void;
 }
 
 export class ChatTerminal {
   readonly ended: Promise<void>;
   readonly #options: ChatTerminalOptions;
   readonly #lines: Interface;
-  #shown: readonly string[] = [];
+  #painted: readonly string[] = [];
   #timer: NodeJS.Timeout | undefined;
-  /** Time alone changes something, too. */
-  readonly #clock = setInterval(() => this.changed(), CLOCK_MS);
+  /** Repaints periodically, because messages become stable as time passes. */
+  readonly #clock = setInterval(() => this.invalidate(), CLOCK_MS);
   #isClosed = false;
 
   constructor(options: ChatTerminalOptions) {
@@ -49,27 +48,27 @@ export class ChatTerminal {
     process.once("exit", this.#restore);
     this.#lines = createInterface({
       input: process.stdin,
-      // It edits the line, which is painted here.
+      // Discard readline's output: it handles editing, but `#paint` draws the line.
       output: new Writable({ write: (_chunk, _encoding, done) => done() }),
       terminal: true,
       prompt: "",
     });
-    this.#lines.on("line", (line) => options.line(line));
+    this.#lines.on("line", (line) => options.onLine(line));
     this.ended = new Promise((resolve) => this.#lines.once("close", resolve));
-    // It closes itself at Ctrl-C.
+    // Readline closes itself on Ctrl-C.
     this.#lines.once("close", this.#close);
-    // The window was closed. What follows has nowhere to be written, and must not fail for that.
+    // Writes fail once the terminal window is closed; shut down instead of crashing.
     for (const stream of [this.#lines, process.stdout, process.stderr])
       stream.on("error", this.#close);
-    process.stdin.on("keypress", () => this.changed());
-    process.stdout.on("resize", this.#resized);
-    // Back from the background.
-    this.#lines.on("SIGCONT", this.#resized);
-    this.changed();
+    process.stdin.on("keypress", () => this.invalidate());
+    process.stdout.on("resize", this.#repaintAll);
+    // Repaint everything after returning to the foreground.
+    this.#lines.on("SIGCONT", this.#repaintAll);
+    this.invalidate();
   }
 
-  /** Something may look different now. */
-  changed(): void {
+  /** Schedules a repaint. */
+  invalidate(): void {
     if (this.#isClosed) return;
     this.#timer ??= setTimeout(() => {
       this.#timer = undefined;
@@ -82,7 +81,7 @@ export class ChatTerminal {
     this.#isClosed = true;
     clearTimeout(this.#timer);
     clearInterval(this.#clock);
-    process.stdout.off("resize", this.#resized);
+    process.stdout.off("resize", this.#repaintAll);
     this.#lines.close();
     process.off("exit", this.#restore);
     this.#restore();
@@ -92,27 +91,27 @@ export class ChatTerminal {
 
   readonly #restore = (): void => void process.stdout.write(LEAVE);
 
-  readonly #resized = (): void => {
-    this.#shown = [];
-    this.changed();
+  readonly #repaintAll = (): void => {
+    this.#painted = [];
+    this.invalidate();
   };
 
   #paint(): void {
     const columns = process.stdout.columns || COLUMNS;
     const rows = process.stdout.rows || ROWS;
-    const room = Math.max(0, columns - PROMPT.length - 2);
+    const inputWidth = Math.max(0, columns - PROMPT.length - 2);
     const drawn = this.#options.draw(columns, rows - 1);
     const lines = drawn.map((line) => renderLine(line, this.#options.color));
     const { line, cursor } = this.#lines;
-    // What does not fit is cut off on the left.
+    // Scroll long input horizontally to keep the cursor visible.
     let typed = plainText(line.slice(0, cursor));
-    while (textWidth(typed) > room) typed = typed.slice(1);
-    const place = PROMPT.length + textWidth(typed) + 1;
-    lines.push(PROMPT + headOf(typed + plainText(line.slice(cursor)), room + 1));
+    while (textWidth(typed) > inputWidth) typed = typed.slice(1);
+    const cursorColumn = PROMPT.length + textWidth(typed) + 1;
+    lines.push(PROMPT + headOf(typed + plainText(line.slice(cursor)), inputWidth + 1));
     const changes = lines
-      .map((text, i) => (text === this.#shown[i] ? "" : `${ESC}${i + 1};1H${text}${ESC}K`))
+      .map((text, i) => (text === this.#painted[i] ? "" : `${ESC}${i + 1};1H${text}${ESC}K`))
       .join("");
-    this.#shown = lines;
-    process.stdout.write(`${BEGIN_UPDATE}${changes}${ESC}${rows};${place}H${END_UPDATE}`);
+    this.#painted = lines;
+    process.stdout.write(`${BEGIN_UPDATE}${changes}${ESC}${rows};${cursorColumn}H${END_UPDATE}`);
   }
 }

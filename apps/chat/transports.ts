@@ -1,5 +1,5 @@
 /**
- * What a chat travels over, with faults that can change while it goes on.
+ * Chat transports with fault injection that can be reconfigured at runtime.
  *
  * @module
  */
@@ -12,24 +12,24 @@ import { openUdpTransport } from "../../robots/transport/udp/udp_transport.ts";
 export interface ChatTransport {
   readonly transport: MeshTransport;
   readonly faults: FaultyTransport;
-  /** Members to join through. */
+  /** Seed peers. */
   readonly peers: readonly string[];
-  /** Ends what the transport leaves open. */
+  /** Releases resources that closing the transport leaves open. */
   readonly close?: () => Promise<void>;
 }
 
-/** @param id The member; `life`: another one for each start. */
+/** Opens a transport for node `id`. `generation` is unique per process start. */
 export type OpenTransport = (id: string, generation: string) => Promise<ChatTransport>;
 
-export interface UdpPlace {
+export interface BindAddress {
   readonly host: string;
-  /** 0: any free one. */
+  /** Port to bind; 0 picks a free port. */
   readonly port: number;
 }
 
-/** Faults happen to datagrams, as they do in networks. */
+/** Returns a UDP transport factory. Faults are injected per datagram, as on a real network. */
 export function overUdp(
-  place: UdpPlace,
+  bind: BindAddress,
   peers: readonly string[],
   keys: readonly ClusterSecret[] = [],
 ): OpenTransport {
@@ -39,7 +39,7 @@ export function overUdp(
       faults = new FaultyTransport({ inner, seed: generation });
       return faults;
     };
-    const transport = await openUdpTransport({ self, generation, keys, ...place, through });
+    const transport = await openUdpTransport({ self, generation, keys, ...bind, through });
     return { transport, faults: faults!, peers };
   };
 }

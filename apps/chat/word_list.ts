@@ -1,16 +1,16 @@
 /**
- * A moderator whose own list of words is a file, in the form of apps/chat/core/moderation/words.ts. The file is read again
- * when it changes.
+ * Moderator that loads a custom word list from a file and reloads it on change. See
+ * apps/chat/core/moderation/words.ts for the format.
  *
  * @module
  */
 import { readFileSync } from "node:fs";
-import { type Judgement, Moderator } from "./core/moderation/moderator.ts";
+import { type ModerationVerdict, Moderator } from "./core/moderation/moderator.ts";
 import { readWords } from "./core/moderation/words.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
 
-/** To read some lines costs next to nothing, and misses no change, however an editor saves them. */
-const LOOK_EVERY_MS = 500;
+/** Polling a small file is cheap and detects changes regardless of how an editor saves it. */
+const POLL_INTERVAL_MS = 500;
 
 export class WordList implements Disposable {
   readonly #path: string;
@@ -19,37 +19,37 @@ export class WordList implements Disposable {
   #moderator = new Moderator();
 
   /**
-   * @param note Called with a line for people when another list is in force, or when the file has become wrong: then the
-   *   last list stays in force.
-   * @throws UserError when there is no such list.
+   * @param onNotice Called when the list is reloaded or becomes invalid. An invalid list leaves the
+   *   previous one active.
+   * @throws UserError if the initial list cannot be read or parsed.
    */
-  constructor(path: string, note: (line: string) => void) {
+  constructor(path: string, onNotice: (line: string) => void) {
     this.#path = path;
-    this.#look();
+    this.#reload();
     let problem = "";
     this.#timer = setInterval(() => {
       try {
-        if (this.#look()) note(`the words of ${path} have changed`);
+        if (this.#reload()) onNotice(`reloaded word list ${path}`);
         problem = "";
       } catch (error) {
         const { message } = error as UserError;
-        if (message !== problem) note(`${message}; the last list stays in force`);
+        if (message !== problem) onNotice(`${message}; keeping the previous list`);
         problem = message;
       }
-    }, LOOK_EVERY_MS).unref();
+    }, POLL_INTERVAL_MS).unref();
   }
 
-  judge(text: string): Judgement {
-    return this.#moderator.judge(text);
+  check(text: string): ModerationVerdict {
+    return this.#moderator.check(text);
   }
 
-  /** Ends looking at the file. */
+  /** Stops polling the file. */
   [Symbol.dispose](): void {
     clearInterval(this.#timer);
   }
 
-  /** Returns whether the file has changed. */
-  #look(): boolean {
+  /** Reloads the file and returns whether it changed. */
+  #reload(): boolean {
     try {
       const text = readFileSync(this.#path, "utf8");
       if (text === this.#text) return false;
@@ -57,7 +57,7 @@ export class WordList implements Disposable {
       this.#text = text;
       return true;
     } catch (error) {
-      throw new UserError(`cannot use the words of ${this.#path}: ${(error as Error).message}`);
+      throw new UserError(`cannot load word list ${this.#path}: ${(error as Error).message}`);
     }
   }
 }

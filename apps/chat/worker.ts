@@ -1,6 +1,6 @@
 /**
- * Workers, each with one task. One that fails begins anew and says so; what makes it fail again and again is given
- * up, in words.
+ * Supervised queue workers. A worker restarts after an error, and reports and skips items that keep
+ * failing.
  *
  * @module
  */
@@ -8,26 +8,26 @@ import { sleep } from "../../robots/platform/deadline.ts";
 
 export interface WorkerOptions<Item> {
   readonly name: string;
-  /** The next item, if there is any. */
+  /** Returns the next item, or `undefined` if there is none. */
   readonly take: () => Item | undefined;
-  /** Begins, or begins again with nothing that it had. Returns what to do with each item. */
-  readonly begin: () => Handler<Item> | Promise<Handler<Item>>;
-  /** Hears of each failure. */
-  readonly failed: (reason: string) => void;
-  /** An item has failed for the last time. */
-  readonly gaveUp: (item: Item, reason: string) => void;
+  /** Creates the item handler with fresh state. Called at startup and after each failure. */
+  readonly createHandler: () => Handler<Item> | Promise<Handler<Item>>;
+  /** Called after each failed attempt. */
+  readonly onError: (reason: string) => void;
+  /** Called when an item has failed on every attempt. */
+  readonly onGiveUp: (item: Item, reason: string) => void;
 }
 
 export type Handler<Item> = (item: Item) => void | Promise<void>;
 
-/** Attempts for one item: a disk or a file may be away for a moment. */
+/** Attempts per item, to tolerate transient disk or file errors. */
 const ATTEMPTS_MAX = 3;
 
-/** Then others get their turn: some milliseconds. */
-const ITEMS_AT_ONCE = 500;
+/** Number of items to process before yielding to the event loop; a few milliseconds of work. */
+const ITEMS_PER_YIELD = 500;
 
-/** Before the second attempt, and twice as long before the third. */
-const PAUSE_MS = 100;
+/** Retry delay, multiplied by the attempt number. */
+const RETRY_DELAY_MS = 100;
 
 export class Worker<Item> {
   readonly #options: WorkerOptions<Item>;
@@ -38,7 +38,7 @@ export class Worker<Item> {
     this.#options = options;
   }
 
-  /** There may be something to do. Resolves when all is done. */
+  /** Starts processing if idle. Resolves when no items remain. */
   wake(): Promise<void> {
     this.#running ??= this.#run();
     return this.#running;
@@ -46,39 +46,39 @@ export class Worker<Item> {
 
   async #run(): Promise<void> {
     const { take } = this.#options;
-    // `wake` remembers this call first.
+    // Yield so that `wake` sets `#running` before this method can clear it.
     await Promise.resolve();
     let count = 0;
     for (let item = take(); item !== undefined; item = take()) {
       await this.#handle(item);
       count += 1;
-      if (count % ITEMS_AT_ONCE === 0) await sleep(0);
+      if (count % ITEMS_PER_YIELD === 0) await sleep(0);
     }
     this.#running = undefined;
   }
 
   async #handle(item: Item): Promise<void> {
-    const { name, begin, failed, gaveUp } = this.#options;
+    const { name, createHandler, onError, onGiveUp } = this.#options;
     for (let attempt = 1; ; attempt++) {
       try {
-        this.#handler ??= await begin();
+        this.#handler ??= await createHandler();
         await this.#handler(item);
         return;
       } catch (error) {
         const reason = error instanceof Error ? error.message : String(error);
         this.#handler = undefined;
-        failed(`${name} has failed and begins again: ${reason}`);
+        onError(`${name} worker failed, restarting: ${reason}`);
         if (attempt === ATTEMPTS_MAX) {
-          gaveUp(item, reason);
+          onGiveUp(item, reason);
           return;
         }
-        await sleep(PAUSE_MS * attempt);
+        await sleep(RETRY_DELAY_MS * attempt);
       }
     }
   }
 }
 
-/** Items that wait. When there are too many it refuses more, so nothing is lost without a word. */
+/** FIFO queue that rejects new items when full instead of silently dropping them. */
 export class BoundedQueue<Item> {
   readonly #items: Item[] = [];
   readonly #max: number;
@@ -87,7 +87,7 @@ export class BoundedQueue<Item> {
     this.#max = max;
   }
 
-  /** Returns whether there was room. */
+  /** Enqueues an item. Returns false if the queue is full. */
   offer(item: Item): boolean {
     if (this.#items.length >= this.#max) return false;
     this.#items.push(item);

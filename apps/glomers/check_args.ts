@@ -1,27 +1,30 @@
 /**
- * Checks the arguments of a program before it runs as a node. A program reads them when it starts,
- * so it is started as a node without a network, whose time stands still.
+ * Validates a node program's arguments before launch. Programs parse their arguments on startup, so
+ * this starts the program with no network and a frozen clock.
  *
  * @module
  */
-import { LivingNode } from "../../robots/node/living_node.ts";
+import { NodeRuntime } from "../../robots/node/node_runtime.ts";
 import type { NodeProgram } from "../../robots/node/node.ts";
-import { HelpWanted, OptionsError } from "../../robots/node/options_error.ts";
-import { optionsOf } from "../../robots/node/options.ts";
+import { HelpRequested, OptionsError } from "../../robots/node/options_error.ts";
+import { parseOptions } from "../../robots/node/options.ts";
 
 export type ArgsCheck =
-  | { readonly kind: "taken" }
-  /** Help was requested; the text has a line for each option. */
+  | { readonly kind: "accepted" }
+  /** Help was requested; `text` has one line per option. */
   | { readonly kind: "help"; readonly text: string }
   | { readonly kind: "refused"; readonly problem: string };
 
-/** Checks the arguments of a program of this folder. One that does not look at them takes none. */
+/**
+ * Validates the arguments of a bundled program. A program that never reads its arguments accepts
+ * none.
+ */
 export function checkArgs(program: NodeProgram, args: readonly string[]): ArgsCheck {
-  let hasLooked = false;
-  let broken: unknown;
-  const node = new LivingNode(program, {
+  let wasRead = false;
+  let failure: unknown;
+  const node = new NodeRuntime(program, {
     get args() {
-      hasLooked = true;
+      wasRead = true;
       return args;
     },
     nowMs: () => 0,
@@ -29,18 +32,18 @@ export function checkArgs(program: NodeProgram, args: readonly string[]): ArgsCh
     after: () => () => {},
     send: () => {},
     log: () => {},
-    broke: (error) => (broken = error),
+    onError: (error) => (failure = error),
   });
   const body = { type: "init", node_id: "n0", node_ids: ["n0"] };
   node.receive({ src: "c0", dest: "n0", body });
   node.end();
   try {
-    if (!hasLooked) optionsOf(args, {});
+    if (!wasRead) parseOptions(args, {});
   } catch (error) {
-    broken = error;
+    failure = error;
   }
-  if (broken instanceof HelpWanted) return { kind: "help", text: broken.message };
-  if (broken instanceof OptionsError) return { kind: "refused", problem: broken.message };
-  // Other problems occur again, and are reported, when the real node starts.
-  return { kind: "taken" };
+  if (failure instanceof HelpRequested) return { kind: "help", text: failure.message };
+  if (failure instanceof OptionsError) return { kind: "refused", problem: failure.message };
+  // Any other error will recur and be reported when the real node starts.
+  return { kind: "accepted" };
 }

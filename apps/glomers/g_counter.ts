@@ -1,30 +1,28 @@
 /**
- * Challenge 4, g-counter, as a state-based CRDT on the engine: each incarnation of a node has its
- * own count. Every node counts and answers reads at any time, even when it is cut off. For the
- * counter in `seq-kv` see g_counter_seq_kv.ts.
+ * Challenge 4, g-counter, as a state-based CRDT with one count per node generation. Nodes accept
+ * additions and reads even during a partition. See g_counter_seq_kv.ts for the `seq-kv` version.
  *
- * Additions are written to the disk and pushed to the others before they are acknowledged, and
- * counts of other nodes are written before they are shown: a kill loses nothing. Without a disk
- * (node.disk) it loses what no push delivered, because acknowledgements do not wait for other
- * nodes. So an incarnation counts under a new name, and never continues a count that it may have
- * forgotten.
+ * Additions are persisted and pushed to peers before they are acknowledged, and remote counts are
+ * persisted before they are read, so a kill loses nothing. Without a persistent `node.disk`, a kill
+ * loses additions whose pushes were dropped, because acknowledgments do not wait for peers. Each
+ * generation therefore starts a new count instead of continuing one it may have lost.
  *
  * @module
  */
 import { GCounter } from "../../robots/crdt/g_counter.ts";
 import type { Node } from "../../robots/node/node.ts";
-import { gossiping } from "../../robots/gossip/gossip.ts";
+import { startGossip } from "../../robots/gossip/gossip.ts";
 import { gossipOptions } from "../../robots/gossip/options.ts";
-import { generationName } from "../../robots/gossip/incarnation_name.ts";
+import { generationName } from "../../robots/gossip/generation_name.ts";
 
 export default (node: Node): void => {
   const counter = new GCounter(generationName(node));
-  const gossip = gossiping(node, counter, { ...gossipOptions(node.args), isKept: true });
+  const gossip = startGossip(node, counter, { ...gossipOptions(node.args), isPersistent: true });
   node.on<{ delta: number }>("add", ({ body: { delta } }) => {
     if (!Number.isSafeInteger(delta) || delta < 0)
-      throw node.error("malformed-request", "delta must be a whole number >= 0");
+      throw node.error("malformed-request", "delta must be a non-negative integer");
     if (delta > Number.MAX_SAFE_INTEGER - counter.value)
-      throw node.error("malformed-request", "delta must leave the sum at most 2^53 - 1");
+      throw node.error("malformed-request", "delta must not raise the sum above 2^53 - 1");
     counter.increment(delta);
     gossip.push();
     return { type: "add_ok" };

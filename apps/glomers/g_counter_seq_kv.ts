@@ -1,18 +1,18 @@
 /**
- * Challenge 4, g-counter, in `seq-kv`, as it requires: every node writes only its own key, so there
- * are no conflicts. Nodes do not exchange messages; partitions between them do not matter. An
- * addition is acknowledged when it is written, so it survives the node.
+ * Challenge 4, g-counter, on `seq-kv` as the challenge requires. Each node writes only its own key,
+ * so there is no contention, and nodes exchange no messages, so partitions between them have no
+ * effect. An addition is acknowledged once it is stored.
  *
- * `seq-kv` may return outdated values for ever. But writes apply to its newest state, and a client
- * never sees an older state afterwards: so before a node reads the keys of others, it writes a new
- * value. It knows its own sum.
+ * `seq-kv` may return stale values indefinitely, but a write applies to the latest state and the
+ * writer never sees an older state afterward. A node therefore writes a unique value before reading
+ * its peers' keys.
  *
  * @module
  */
 import { isRpcError } from "../../robots/node/message.ts";
 import type { Node } from "../../robots/node/node.ts";
-import { generationName } from "../../robots/gossip/incarnation_name.ts";
-import { OwnTally, tallied } from "./local_count.ts";
+import { generationName } from "../../robots/gossip/generation_name.ts";
+import { LocalCount, parseStoredCount } from "./local_count.ts";
 import { SharedReads } from "./shared_reads.ts";
 
 export default (node: Node): void => {
@@ -22,20 +22,22 @@ export default (node: Node): void => {
   const token = (): string => `${generation}-${tokens++}`;
   const refresh = (): Promise<void> => store.write(`fresh ${node.id}`, token());
   const sleep = (ms: number): Promise<void> => node.sleep(ms);
-  const own = new OwnTally({ store, key: keyOf(node.id), token, refresh, sleep });
-  const started = own.start();
+  const local = new LocalCount({ store, key: keyOf(node.id), token, refresh, sleep });
+  const started = local.start();
 
   const others = new SharedReads(async () => {
     await refresh();
-    const read = node.peers.map(async (peer) => tallied(await store.read(keyOf(peer), null)));
+    const read = node.peers.map(async (peer) =>
+      parseStoredCount(await store.read(keyOf(peer), null)),
+    );
     return (await Promise.all(read)).reduce((sum, tally) => sum + (tally?.[0] ?? 0), 0);
   });
 
   node.on<{ delta: number }>("add", async ({ body: { delta } }) => {
     if (!Number.isSafeInteger(delta) || delta < 0)
-      throw node.error("malformed-request", "delta must be a whole number >= 0");
-    const added = own.add(delta);
-    if (added === false) throw node.error("temporarily-unavailable", "too many are waiting");
+      throw node.error("malformed-request", "delta must be a non-negative integer");
+    const added = local.add(delta);
+    if (added === false) throw node.error("temporarily-unavailable", "too many pending additions");
     await added;
     return { type: "add_ok" };
   });
@@ -44,10 +46,10 @@ export default (node: Node): void => {
     await started;
     try {
       const sum = await others.get();
-      return { type: "read_ok", value: own.sum! + sum };
+      return { type: "read_ok", value: local.sum! + sum };
     } catch (error) {
       if (!isRpcError(error)) throw error;
-      // Whatever the error of seq-kv was, the read did not happen.
+      // Reads have no side effects, so any seq-kv error is a definite failure.
       throw node.error("temporarily-unavailable", `seq-kv: ${error.message}`);
     }
   });

@@ -1,37 +1,38 @@
 /**
- * A number in a key-value store that only one node increases. Additions that arrive during a write
- * are combined in the next one, and each is done only when it is written.
+ * Single-writer counter in a key-value store. Additions that arrive during a write are batched into
+ * the next one and resolve only once stored.
  *
  * ```text
  * value    [sum, token]
  * ```
  *
- * No other node writes the key, so the only problem is uncertainty: whether a request without an
- * answer happened, or will still happen, and which requests of an earlier incarnation are still in
- * flight. Each write is a compare-and-set from the value with the last token to one with a new
- * token. So a late write finds another token and has no effect, and the token of a value shows
- * which write it is from. When the outcome is unknown, a new token is written; then no older write
- * can happen any more.
+ * A request that timed out, or came from an earlier generation, may still take effect. Each write
+ * is therefore a compare-and-set that replaces a unique token: a late write fails the comparison,
+ * and the stored token identifies the write that succeeded. After an indeterminate outcome, writing
+ * a new token fences off all older writes.
  *
  * @module
  */
 import { isRpcError } from "../../robots/node/message.ts";
 import type { KeyValue } from "../../robots/node/node.ts";
 
-/** Between attempts of a request that failed. */
+/** Delay before retrying a failed request. */
 const RETRY_MS = 100;
 
-/** Clients wait five seconds; at a thousand additions a second these are all that can still matter. */
+/**
+ * Maximum pending additions. At 1,000 per second, a longer queue would exceed the five-second
+ * client timeout.
+ */
 const WAITING_MAX = 10_000;
 
-export type Tallied = readonly [sum: number, token: string];
+export type StoredCount = readonly [sum: number, token: string];
 
-export interface OwnTallyOptions {
+export interface LocalCountOptions {
   readonly store: Pick<KeyValue, "read" | "compareAndSet">;
   readonly key: string;
-  /** Returns a unique text. */
+  /** Returns a unique string. */
   readonly token: () => string;
-  /** Makes sure that what is read after it is what the store holds, and not what it held once. */
+  /** Ensures that subsequent reads are not stale. */
   readonly refresh: () => Promise<void>;
   readonly sleep: (ms: number) => Promise<void>;
 }
@@ -41,31 +42,31 @@ interface Addition {
   readonly done: () => void;
 }
 
-export class OwnTally {
-  readonly #options: OwnTallyOptions;
+export class LocalCount {
+  readonly #options: LocalCountOptions;
   #waiting: Addition[] = [];
   #isWorking = false;
-  /** The value of the key, once that is known. */
-  #held: Tallied | undefined;
+  /** The stored value, once known. */
+  #stored: StoredCount | undefined;
 
-  constructor(options: OwnTallyOptions) {
+  constructor(options: LocalCountOptions) {
     this.#options = options;
   }
 
-  /** What was written for certain; `undefined` before {@linkcode start} is through. */
+  /** The last confirmed sum, or `undefined` until {@linkcode start} completes. */
   get sum(): number | undefined {
-    return this.#held?.[0];
+    return this.#stored?.[0];
   }
 
-  /** Continues from the value of earlier incarnations. */
+  /** Recovers the value written by earlier generations. */
   async start(): Promise<void> {
     if (!this.#isWorking) await this.#work();
   }
 
   /**
-   * Adds, and resolves when it is written.
+   * Adds `delta` and resolves once it is stored.
    *
-   * @returns `false`, and nothing is added, when too many are waiting.
+   * @returns `false`, without adding, if too many additions are pending.
    */
   add(delta: number): false | Promise<void> {
     if (this.#waiting.length >= WAITING_MAX) return false;
@@ -77,46 +78,46 @@ export class OwnTally {
 
   async #work(): Promise<void> {
     this.#isWorking = true;
-    if (this.#held === undefined) await this.#takeOver();
+    if (this.#stored === undefined) await this.#fence();
     while (this.#waiting.length > 0) {
       const batch = this.#waiting;
       this.#waiting = [];
-      await this.#raise(batch.reduce((sum, { delta }) => sum + delta, 0));
+      await this.#increment(batch.reduce((sum, { delta }) => sum + delta, 0));
       for (const { done } of batch) done();
     }
     this.#isWorking = false;
   }
 
-  async #raise(by: number): Promise<void> {
+  async #increment(by: number): Promise<void> {
     for (;;) {
-      const held = this.#held!;
-      const next: Tallied = [held[0] + by, this.#options.token()];
-      if (await this.#set(held, next)) {
-        this.#held = next;
+      const stored = this.#stored!;
+      const next: StoredCount = [stored[0] + by, this.#options.token()];
+      if (await this.#set(stored, next)) {
+        this.#stored = next;
         return;
       }
-      if (await this.#takeOver(next[1])) return;
+      if (await this.#fence(next[1])) return;
     }
   }
 
   /**
-   * Replaces the token, so that no earlier write can happen any more.
+   * Replaces the token so that no earlier write can take effect.
    *
-   * @param doubtful The token of a write whose outcome is unknown.
-   * @returns Whether it happened.
+   * @param pendingToken Token of a write whose outcome is unknown.
+   * @returns Whether that write took effect.
    */
-  async #takeOver(doubtful?: string): Promise<boolean> {
+  async #fence(pendingToken?: string): Promise<boolean> {
     const { store, key, token, refresh, sleep } = this.#options;
-    let happened = false;
+    let wasApplied = false;
     for (;;) {
       try {
         await refresh();
-        const found = tallied(await store.read(key, null));
-        happened ||= found !== undefined && found[1] === doubtful;
-        const mine: Tallied = [found?.[0] ?? 0, token()];
-        if (await this.#set(found, mine)) {
-          this.#held = mine;
-          return happened;
+        const found = parseStoredCount(await store.read(key, null));
+        wasApplied ||= found !== undefined && found[1] === pendingToken;
+        const next: StoredCount = [found?.[0] ?? 0, token()];
+        if (await this.#set(found, next)) {
+          this.#stored = next;
+          return wasApplied;
         }
       } catch (error) {
         if (!isRpcError(error)) throw error;
@@ -125,8 +126,8 @@ export class OwnTally {
     }
   }
 
-  /** @returns Whether it certainly happened. */
-  async #set(from: Tallied | undefined, to: Tallied): Promise<boolean> {
+  /** Attempts a compare-and-set. Returns true only on confirmed success. */
+  async #set(from: StoredCount | undefined, to: StoredCount): Promise<boolean> {
     const { store, key } = this.#options;
     try {
       return await store.compareAndSet(key, from ?? null, to, { create: from === undefined });
@@ -137,8 +138,8 @@ export class OwnTally {
   }
 }
 
-/** The value of a tally; `undefined` when there is none yet. */
-export function tallied(value: unknown): Tallied | undefined {
+/** Parses a stored count. Returns `undefined` if it is absent or malformed. */
+export function parseStoredCount(value: unknown): StoredCount | undefined {
   if (!Array.isArray(value)) return undefined;
   const [sum, token] = value as readonly unknown[];
   return typeof sum === "number" && typeof token === "string" ? [sum, token] : undefined;

@@ -1,22 +1,21 @@
 /**
- * The challenge pn-counter: a counter that can increase and decrease, as a state-based CRDT on the
- * engine. Each incarnation of a node has its own sums of increments and decrements. The rest is as
- * in g_counter.ts.
+ * The pn-counter workload, as a state-based CRDT with separate increment and decrement totals per
+ * node generation. Availability and durability are the same as in g_counter.ts.
  *
  * @module
  */
 import { PnCounter } from "../../robots/crdt/pn_counter.ts";
 import type { Node } from "../../robots/node/node.ts";
-import { gossiping } from "../../robots/gossip/gossip.ts";
+import { startGossip } from "../../robots/gossip/gossip.ts";
 import { gossipOptions } from "../../robots/gossip/options.ts";
-import { generationName } from "../../robots/gossip/incarnation_name.ts";
+import { generationName } from "../../robots/gossip/generation_name.ts";
 
 export default (node: Node): void => {
   const counter = new PnCounter(generationName(node));
-  const gossip = gossiping(node, counter, { ...gossipOptions(node.args), isKept: true });
+  const gossip = startGossip(node, counter, { ...gossipOptions(node.args), isPersistent: true });
   node.on<{ delta: number }>("add", ({ body: { delta } }) => {
     if (!Number.isSafeInteger(delta))
-      throw node.error("malformed-request", "delta must be a whole number");
+      throw node.error("malformed-request", "delta must be an integer");
     addTo(counter, delta, node);
     gossip.push();
     return { type: "add_ok" };
@@ -24,16 +23,16 @@ export default (node: Node): void => {
   node.on("read", () => ({ type: "read_ok", value: counter.value }));
 };
 
-/** The counter looks whether there is room before it changes. */
+/** Adds `delta`, converting overflow to a request error. The counter is unchanged on overflow. */
 function addTo(counter: PnCounter, delta: number, node: Node): void {
   try {
     counter.add(delta);
   } catch (error) {
     if (!(error instanceof RangeError)) throw error;
-    const most = "2^52 - 1 for a node and 2^53 - 1 for all";
+    const limit = "2^52 - 1 per node and 2^53 - 1 overall";
     throw node.error(
       "malformed-request",
-      `delta must leave the sum in its direction at most ${most}`,
+      `delta must keep total increments and decrements within ${limit}`,
     );
   }
 }

@@ -1,5 +1,5 @@
 /**
- * The solved challenges by name, for `hearsay node NAME`. Each is loaded when it is needed.
+ * Registry of lazily loaded challenge solutions for `hearsay node NAME`.
  *
  * @module
  */
@@ -8,66 +8,69 @@ import type { NodeProgram } from "../../robots/node/node.ts";
 type Module = { readonly default: NodeProgram };
 
 export interface NamedProgram {
-  readonly what: string;
+  readonly description: string;
   readonly load: () => Promise<NodeProgram>;
 }
 
 export const PROGRAMS: Readonly<Record<string, NamedProgram>> = {
-  broadcast: named(
-    "challenges 3a to 3c: nodes send to their neighbours until these confirm",
+  broadcast: defineProgram(
+    "challenges 3a to 3c: flooding to neighbors with retransmission",
     () => import("./broadcast/broadcast.ts"),
   ),
-  "broadcast-hub": named(
-    "challenges 3d and 3e: gathered and scattered by a hub, once an epoch",
+  "broadcast-hub": defineProgram(
+    "challenges 3d and 3e: batched gather/scatter through a hub",
     () => import("./broadcast/hub.ts"),
   ),
-  echo: named("challenge 1: returns what it receives", () => import("./echo.ts")),
-  "g-counter": named(
-    "challenge 4 as a state CRDT, always available",
+  echo: defineProgram("challenge 1: echoes each request", () => import("./echo.ts")),
+  "g-counter": defineProgram(
+    "challenge 4: totally available state-based CRDT",
     () => import("./g_counter.ts"),
   ),
-  "g-counter-seq-kv": named(
-    "challenge 4 in seq-kv, a key for each node",
+  "g-counter-seq-kv": defineProgram(
+    "challenge 4: one seq-kv key per node",
     () => import("./g_counter_seq_kv.ts"),
   ),
-  "g-set": named("a set that only grows, always available", () => import("./g_set.ts")),
-  "kafka-lanes": named(
-    "challenge 5c: a lane of offsets for each node, sent in batches",
+  "g-set": defineProgram("totally available grow-only set", () => import("./g_set.ts")),
+  "kafka-lanes": defineProgram(
+    "challenge 5c: per-node offset lanes with batched replication",
     () => import("./kafka/lanes.ts"),
   ),
-  "kafka-lin-kv": named(
-    "challenge 5b: a chain of blocks in lin-kv",
+  "kafka-lin-kv": defineProgram(
+    "challenge 5b: shared log in lin-kv",
     () => import("./kafka/lin_kv.ts"),
   ),
-  "kafka-single": named("challenge 5a: logs on one node", () => import("./kafka/single.ts")),
-  "lin-kv-raft": named(
-    "linearizable registers, on a Raft cluster of the nodes",
-    () => import("./raft/lin_kv.ts"),
+  "kafka-single": defineProgram(
+    "challenge 5a: logs on one node",
+    () => import("./kafka/single.ts"),
   ),
-  "pn-counter": named(
-    "a counter that goes both ways, always available",
+  "lin-kv-raft": defineProgram("linearizable registers on Raft", () => import("./raft/lin_kv.ts")),
+  "pn-counter": defineProgram(
+    "totally available increment/decrement counter",
     () => import("./pn_counter.ts"),
   ),
-  "txn-list-append": named(
-    "strict serializable transactions on lists, on Raft",
+  "txn-list-append": defineProgram(
+    "strict serializable list-append transactions on Raft",
     () => import("./txn/list_append.ts"),
   ),
-  "txn-read-committed": named(
+  "txn-read-committed": defineProgram(
     "challenge 6c: totally available transactions",
     () => import("./txn/read_committed.ts"),
   ),
-  "txn-read-uncommitted": named(
+  "txn-read-uncommitted": defineProgram(
     "challenge 6b: the same program as 6c",
     () => import("./txn/read_uncommitted.ts"),
   ),
-  "txn-single": named("challenge 6a: transactions on one node", () => import("./txn/single.ts")),
-  "unique-ids": named(
-    "challenge 2: a node, one of its lives, and a count",
+  "txn-single": defineProgram(
+    "challenge 6a: transactions on one node",
+    () => import("./txn/single.ts"),
+  ),
+  "unique-ids": defineProgram(
+    "challenge 2: ids from node name, generation and counter",
     () => import("./unique_ids.ts"),
   ),
 };
 
-/** For entries of {@linkcode PROGRAMS}: `named("echoes", () => import("./echo.ts"))`. */
-export function named(what: string, load: () => Promise<Module>): NamedProgram {
-  return { what, load: async () => (await load()).default };
+/** Creates a {@linkcode PROGRAMS} entry from a description and a dynamic import. */
+export function defineProgram(description: string, load: () => Promise<Module>): NamedProgram {
+  return { description, load: async () => (await load()).default };
 }

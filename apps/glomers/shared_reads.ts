@@ -1,28 +1,28 @@
 /**
- * Combines concurrent reads: a caller during a read shares the next one, which begins after its
- * call, so that its result is fresh. At most one read is in progress and one waits.
+ * Coalesces concurrent reads. Callers that arrive during a read share the next one, so results are
+ * never stale. At most one read is in flight and one is queued.
  *
  * @module
  */
 export class SharedReads<T> {
   readonly #read: () => Promise<T>;
-  #underWay: Promise<unknown> = Promise.resolve();
+  #inFlight: Promise<unknown> = Promise.resolve();
   #next: Promise<T> | undefined;
 
   constructor(read: () => Promise<T>) {
     this.#read = read;
   }
 
-  /** The result of a read that begins now or later. Rejects as it does. */
+  /** Returns the result of a read that starts after this call. Rejects if that read fails. */
   get(): Promise<T> {
-    return (this.#next ??= this.#afterThatUnderWay());
+    return (this.#next ??= this.#readNext());
   }
 
-  async #afterThatUnderWay(): Promise<T> {
-    // Its callers handle the error.
-    await this.#underWay.catch(() => {});
+  async #readNext(): Promise<T> {
+    // The previous read's own callers handle its error.
+    await this.#inFlight.catch(() => {});
     const reading = this.#read();
-    this.#underWay = reading;
+    this.#inFlight = reading;
     this.#next = undefined;
     return reading;
   }

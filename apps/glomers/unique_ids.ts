@@ -1,17 +1,18 @@
 /**
- * Challenge 2, unique ids: the node, its incarnation, and a count. This needs no messages and no
- * disk, so a node continues when it is cut off, and starts a new count after it was killed.
+ * Challenge 2, unique ids. Each id combines the node name, its generation and a counter. No
+ * messages or disk are needed, so ids remain available during partitions and unique across
+ * restarts.
  *
  * ```text
- * n0.4fzyo82m-2k      the 93rd id of an incarnation of n0
+ * n0.4fzyo82m-2k      the 93rd id of one generation of n0
  * ```
  *
  * @module
  */
 import type { Node } from "../../robots/node/node.ts";
-import { generationName } from "../../robots/gossip/incarnation_name.ts";
+import { generationName } from "../../robots/gossip/generation_name.ts";
 
-/** Digits and letters: short and readable. */
+/** Base 36 keeps ids short and readable. */
 const RADIX = 36;
 
 export default (node: Node): void => {

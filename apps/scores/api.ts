@@ -1,5 +1,5 @@
 /**
- * What clients ask a node of `hearsay scores`, over HTTP.
+ * HTTP API of a `hearsay scores` node.
  *
  * @module
  */
@@ -8,229 +8,284 @@ import type { HttpBindings } from "@hono/node-server";
 import { RESPONSE_ALREADY_SENT } from "@hono/node-server/utils/response";
 import { type Context, Hono, type MiddlewareHandler } from "hono";
 import { bodyLimit } from "hono/body-limit";
-import { grouped } from "../../robots/engine/format.ts";
+import { formatThousands } from "../../robots/engine/format.ts";
 import type { MeshMap } from "../../robots/mesh/collections.ts";
 import type { Json } from "../../robots/mesh/values.ts";
 import type { Conflicts } from "./core/conflicts.ts";
-import { playerText, readState, stateOf, statePieces } from "./core/plain_state.ts";
+import { playerText, parseState, stateOf, stateChunks } from "./core/json_state.ts";
 import type { Player } from "./core/player.ts";
 import type { Scoreboard } from "./core/scoreboard.ts";
 import { ADDRESS_HEADER } from "../../robots/transport/http/body.ts";
 import type { ChangeFeed } from "./change_feed.ts";
 import type { NodeState } from "./node_state.ts";
 import {
-  countOf,
+  parseCount,
   idInPath,
-  idOf,
+  parseId,
   METADATA_BYTES_MAX,
-  numberIn,
+  coerceInteger,
   parameter,
-  Refusal,
-  scoreOf,
-  wishOf,
+  HttpError,
+  parseScore,
+  parsePlayerUpdate,
 } from "./requests.ts";
-import type { Writers } from "./writers.ts";
+import type { WriteGuard } from "./write_guard.ts";
 
-export interface ApiParts {
+export interface ApiDependencies {
   readonly board: Scoreboard;
-  /** What is known of players besides their scores. */
+  /** Arbitrary JSON attached to players, by player id. */
   readonly metadata: MeshMap<Json>;
   readonly conflicts: Conflicts;
   readonly feed: ChangeFeed;
-  readonly writers: Writers;
-  /** Resolves when what was written outlives this node. Absent: answers do not wait for that. */
+  readonly guard: WriteGuard;
+  /** Resolves when earlier writes are durable. If absent, writes are acknowledged immediately. */
   readonly flush?: (() => Promise<void>) | undefined;
   readonly state: NodeState;
-  readonly page: string;
-  /** Where other members find this one. */
+  readonly page: () => Promise<string>;
+  /** Advertised mesh address of this node. */
   readonly address: string;
 }
 
 export interface ApiOptions {
-  /** Whether a GET may write, as the first servers of this kind had it. @default true */
+  /** Whether `GET /update` may write, for compatibility with the reference server. @default true */
   readonly getUpdates?: boolean;
-  /** Players that can be added here. @default 1,000,000 */
+  /** Maximum number of players before this node rejects new ones. @default 1,000,000 */
   readonly playersMax?: number;
-  /** Why no states are taken from programs that are no members. @default they are */
-  readonly refusesStates?: string | undefined;
+  /** If set, `POST /gossip` rejects JSON state with this message. */
+  readonly gossipDisabledReason?: string | undefined;
 }
 
 const JSON_TYPE = { "content-type": "application/json" };
 
-/** Whole states of other nodes: some 250,000 players. */
+/** Maximum body size of `POST /gossip`; about 250,000 players. */
 const STATE_BYTES_MAX = 16 * 1024 * 1024;
 
-/** Many programs write é as \u00e9, three times as long. What counts is what is kept. */
+/**
+ * Body limit that leaves room for JSON escapes (\u00e9 is three times the size of é). The metadata
+ * limit applies after decoding.
+ */
 const METADATA_SENT_BYTES_MAX = 4 * METADATA_BYTES_MAX;
 
-/** More are sent piece by piece. */
-const WHOLE_STATE_PLAYERS = 1000;
+/** `/state` is streamed once there are this many players. */
+const STREAM_THRESHOLD_PLAYERS = 1000;
 
-/** Players that are taken in, or looked through, before others get their turn. */
-const TURN_PLAYERS = 500;
+/** Number of players to merge or scan before yielding to the event loop. */
+const PLAYERS_PER_YIELD = 500;
 
-/** Players in one page of the leaderboard. */
+/** Default leaderboard page size. */
 const PAGE_PLAYERS = 10;
 const PAGE_PLAYERS_MAX = 1000;
 
-export function scoresApi(parts: ApiParts, options: ApiOptions = {}): Hono {
-  const { board, metadata, conflicts, feed, writers, flush } = parts;
-  const { getUpdates = true, playersMax = 1_000_000, refusesStates } = options;
+/** Dependencies and options of the route handlers, with defaults applied. */
+type Api = ApiDependencies & Required<ApiOptions>;
+
+/** Creates the HTTP application of a scores node. */
+export function scoresApi(dependencies: ApiDependencies, options: ApiOptions = {}): Hono {
+  const { getUpdates = true, playersMax = 1_000_000, gossipDisabledReason } = options;
+  const api: Api = { ...dependencies, getUpdates, playersMax, gossipDisabledReason };
   const app = new Hono();
+  addUpdateRoutes(app, api);
+  addGossipRoutes(app, api);
+  addPlayerRoutes(app, api);
+  addLeaderboardRoute(app, api);
+  addMonitoringRoutes(app, api);
+  addBrowserRoutes(app, api);
+  addErrorHandlers(app);
+  return app;
+}
 
-  const admit = (id: string): string => {
-    if (board.size >= playersMax && board.get(id) === undefined)
-      throw new Refusal(
-        507,
-        `there are ${grouped(playersMax)} players, and there must not be more`,
-      );
-    return id;
-  };
-  /** Answers once the write outlives this node. */
-  const written = (c: Context, text: string): Response | Promise<Response> => {
-    const answer = (): Response => c.body(text, 200, JSON_TYPE);
-    return flush === undefined ? answer() : flush().then(answer);
-  };
-  const textOf = (player: Player, rank = board.rankOf(player) + 1): string =>
-    playerText(player, rank, metadata.get(player.id));
-  const known = (id: string): Player => {
-    const player = board.get(id);
-    if (player !== undefined) return player;
-    throw new Refusal(404, "there is no such player");
-  };
-
+/** Adds `/update`, which submits a score. */
+function addUpdateRoutes(app: Hono, api: Api): void {
+  const { board, guard, getUpdates } = api;
   const update = (c: Context): Response | Promise<Response> => {
-    writers.check(c);
-    const id = idOf(parameter(c, "playerId"), "playerId");
-    const score = scoreOf(numberIn(parameter(c, "score")));
-    board.write(admit(id), score);
-    return written(c, stateOf(board.get(id)!));
+    guard.check(c);
+    const id = parseId(parameter(c, "playerId"), "playerId");
+    const score = parseScore(coerceInteger(parameter(c, "score")));
+    board.write(admit(api, id), score);
+    return respondWhenDurable(api, c, stateOf(board.get(id)!));
   };
   app.post("/update", update);
   app.get("/update", (c) => {
     if (getUpdates && c.req.method === "GET") return update(c);
-    throw new Refusal(405, "to update a score needs a POST here");
+    throw new HttpError(405, "score updates require POST on this node");
   });
+}
 
+/** Adds `/state` and `/gossip`, which export and import the full state as JSON. */
+function addGossipRoutes(app: Hono, api: Api): void {
+  const { board, guard, playersMax, gossipDisabledReason } = api;
   app.get("/state", (c) => {
-    const pieces = statePieces(board.byId());
-    const isSmall = board.size < WHOLE_STATE_PLAYERS;
-    return c.body(isSmall ? [...pieces].join("") : streamOf(pieces), 200, JSON_TYPE);
+    const chunks = stateChunks(board.byId());
+    const isSmall = board.size < STREAM_THRESHOLD_PLAYERS;
+    return c.body(isSmall ? [...chunks].join("") : streamOf(chunks), 200, JSON_TYPE);
   });
 
   app.post("/gossip", limitBody(STATE_BYTES_MAX), async (c) => {
-    // So that members do not take each other for somebody who speaks only this.
-    c.header(ADDRESS_HEADER, parts.address);
-    if (refusesStates !== undefined) throw new Refusal(403, refusesStates);
-    writers.check(c);
-    const state = readState(await c.req.text());
+    // Identify this node as a mesh member, so that the sender stops treating it as a JSON peer.
+    c.header(ADDRESS_HEADER, api.address);
+    if (gossipDisabledReason !== undefined) throw new HttpError(403, gossipDisabledReason);
+    guard.check(c);
+    const state = parseState(await c.req.text());
     if (state === undefined)
-      throw new Refusal(400, 'it must be {"PLAYER":{"score":WHOLE,"timestamp":NANOSECONDS},…}');
+      throw new HttpError(
+        400,
+        'body must be {"PLAYER":{"score":INTEGER,"timestamp":NANOSECONDS},…}',
+      );
     const { players, leftOut } = state;
-    for (const [i, [id, standing]] of players.entries()) {
-      if (i % TURN_PLAYERS === TURN_PLAYERS - 1) await setImmediate();
-      if (board.size < playersMax || board.get(id) !== undefined) board.learn(id, standing);
+    for (const [i, [id, entry]] of players.entries()) {
+      if (i % PLAYERS_PER_YIELD === PLAYERS_PER_YIELD - 1) await setImmediate();
+      if (board.size < playersMax || board.get(id) !== undefined) board.merge(id, entry);
       else leftOut.push(id);
     }
-    return written(c, leftOut.length === 0 ? "{}\n" : JSON.stringify({ leftOut }));
+    return respondWhenDurable(api, c, leftOut.length === 0 ? "{}\n" : JSON.stringify({ leftOut }));
   });
+}
 
-  app.get("/players/:id", (c) => c.body(textOf(known(idInPath(c))), 200, JSON_TYPE));
+/** Adds the routes that read, write and delete a single player. */
+function addPlayerRoutes(app: Hono, api: Api): void {
+  const { board, metadata, guard } = api;
+  app.get("/players/:id", (c) =>
+    c.body(playerJson(api, requirePlayer(api, idInPath(c))), 200, JSON_TYPE),
+  );
 
   app.put("/players/:id", limitBody(METADATA_SENT_BYTES_MAX), async (c) => {
-    writers.check(c);
+    guard.check(c);
     const id = idInPath(c);
-    const wish = wishOf(await c.req.text());
-    if (wish.score !== undefined && board.adds && parts.state.status === "joining")
-      throw new Refusal(503, "this node does not know yet what was added up elsewhere");
-    if (wish.score === undefined) known(id);
-    else board.set(admit(id), wish.score);
-    if (wish.metadata === null) metadata.delete(id);
-    else if (wish.metadata !== undefined) metadata.set(id, wish.metadata);
-    return written(c, textOf(known(id)));
+    const update = parsePlayerUpdate(await c.req.text());
+    if (update.score !== undefined && board.isAdditive && api.state.status === "joining")
+      throw new HttpError(503, "initial sync is incomplete; retry later");
+    if (update.score === undefined) requirePlayer(api, id);
+    else board.set(admit(api, id), update.score);
+    if (update.metadata === null) metadata.delete(id);
+    else if (update.metadata !== undefined) metadata.set(id, update.metadata);
+    return respondWhenDurable(api, c, playerJson(api, requirePlayer(api, id)));
   });
 
   app.delete("/players/:id", (c) => {
-    writers.check(c);
-    board.delete(known(idInPath(c)).id);
-    return written(c, "{}\n");
+    guard.check(c);
+    board.delete(requirePlayer(api, idInPath(c)).id);
+    return respondWhenDurable(api, c, "{}\n");
   });
+}
 
+/** Adds `/leaderboard`, which lists and searches players by rank. */
+function addLeaderboardRoute(app: Hono, api: Api): void {
+  const { board } = api;
   app.get("/leaderboard", async (c) => {
-    const limit = countOf(parameter(c, "limit"), "limit", PAGE_PLAYERS, PAGE_PLAYERS_MAX);
+    const limit = parseCount(parameter(c, "limit"), "limit", PAGE_PLAYERS, PAGE_PLAYERS_MAX);
     const around = parameter(c, "around");
     const search = parameter(c, "search")?.toLowerCase() ?? "";
-    // As many before as behind, and a full page at both ends.
-    const middle = around === undefined ? 0 : board.rankOf(known(around)) - Math.trunc(limit / 2);
+    // Center the page on the player, but keep it full at either end of the ranking.
+    const middle =
+      around === undefined ? 0 : board.rankOf(requirePlayer(api, around)) - Math.trunc(limit / 2);
     const first = Math.max(0, Math.min(middle, board.size - limit));
-    // Players may change places while others get their turn.
+    // Ranks can change while the search yields, so a player may be visited twice.
     const found = new Set<string>();
     let players = board.from(first);
-    for (let looked = 1; found.size < limit; looked++) {
+    for (let scanned = 1; found.size < limit; scanned++) {
       const player = players.next().value as Player | undefined;
       if (player === undefined) break;
       if (player.id.toLowerCase().includes(search)) found.add(player.id);
-      if (search === "" || looked % TURN_PLAYERS > 0) continue;
+      if (search === "" || scanned % PLAYERS_PER_YIELD > 0) continue;
       await setImmediate();
-      // Its rank may be another one now.
+      // Resume from the player's current rank, which may have changed.
       players = board.from(board.rankOf(player));
     }
-    const rows = [...found].flatMap((id) => board.get(id) ?? []).map((player) => textOf(player));
+    const rows = [...found]
+      .flatMap((id) => board.get(id) ?? [])
+      .map((player) => playerJson(api, player));
     return c.body(`{"total":${board.size},"players":[${rows.join(",")}]}`, 200, JSON_TYPE);
   });
+}
 
+/** Adds the conflict, health and metrics endpoints. */
+function addMonitoringRoutes(app: Hono, api: Api): void {
+  const { conflicts } = api;
   app.get("/conflicts", (c) => c.json({ conflicts: conflicts.list() }));
-  app.get("/health", (c) => c.json(parts.state.health(), parts.state.status === "ok" ? 200 : 503));
-  app.get("/metrics", (c) => c.text(parts.state.metrics()));
+  app.get("/health", (c) => c.json(api.state.health(), api.state.status === "ok" ? 200 : 503));
+  app.get("/metrics", (c) => c.text(api.state.metrics()));
+}
 
-  app.get("/", (c) => c.html(parts.page));
+/** Adds the leaderboard page and its event stream. */
+function addBrowserRoutes(app: Hono, api: Api): void {
+  const { feed } = api;
+  app.get("/", (c) => c.html(api.page()));
 
   app.get("/events", (c) => {
-    // Hono asks here for a HEAD, too.
+    // Hono also routes HEAD requests to GET handlers.
     if (c.req.method !== "GET") return c.body(null, 200, { "content-type": "text/event-stream" });
-    if (feed.isFull) throw new Refusal(503, "too many are reading events here");
+    if (feed.isFull) throw new HttpError(503, "too many event subscribers");
     const { incoming, outgoing } = c.env as HttpBindings;
     const lastId = incoming.headers["last-event-id"];
     feed.serve(outgoing, typeof lastId === "string" ? lastId : undefined);
     return RESPONSE_ALREADY_SENT;
   });
-
-  app.notFound((c) => {
-    const allowed = methodsOf(app, c.req.path);
-    if (allowed.length === 0) return refuse(c, new Refusal(404, "there is nothing here"));
-    c.header("allow", allowed.join(", "));
-    return refuse(c, new Refusal(405, `this takes ${allowed.join(", ")}`));
-  });
-  app.onError((error, c) => {
-    if (error instanceof Refusal) return refuse(c, error);
-    if (error instanceof RangeError) return refuse(c, new Refusal(400, error.message));
-    throw error;
-  });
-  return app;
 }
 
-function refuse(c: Context, { status, message }: Refusal): Response {
+/** Converts unknown routes and request errors to JSON error responses. */
+function addErrorHandlers(app: Hono): void {
+  app.notFound((c) => {
+    const allowed = methodsOf(app, c.req.path);
+    if (allowed.length === 0) return errorResponse(c, new HttpError(404, "route not found"));
+    c.header("allow", allowed.join(", "));
+    return errorResponse(c, new HttpError(405, `method not allowed; use ${allowed.join(", ")}`));
+  });
+  app.onError((error, c) => {
+    if (error instanceof HttpError) return errorResponse(c, error);
+    if (error instanceof RangeError) return errorResponse(c, new HttpError(400, error.message));
+    throw error;
+  });
+}
+
+/** Returns `id`, or throws a 507 error if adding that player would exceed the limit. */
+function admit({ board, playersMax }: Api, id: string): string {
+  if (board.size >= playersMax && board.get(id) === undefined)
+    throw new HttpError(507, `cannot add player: limit of ${formatThousands(playersMax)} reached`);
+  return id;
+}
+
+function requirePlayer({ board }: Api, id: string): Player {
+  const player = board.get(id);
+  if (player !== undefined) return player;
+  throw new HttpError(404, "player not found");
+}
+
+function playerJson({ board, metadata }: Api, player: Player): string {
+  return playerText(player, board.rankOf(player) + 1, metadata.get(player.id));
+}
+
+/** Responds once pending writes are on disk, or immediately on an in-memory node. */
+function respondWhenDurable(
+  { flush }: Api,
+  c: Context,
+  text: string,
+): Response | Promise<Response> {
+  const respond = (): Response => c.body(text, 200, JSON_TYPE);
+  return flush === undefined ? respond() : flush().then(respond);
+}
+
+function errorResponse(c: Context, { status, message }: HttpError): Response {
   if (status === 401) c.header("www-authenticate", "Bearer");
   return c.json({ error: message }, status);
 }
 
-/** What can be done at a path. */
+/** Returns the HTTP methods registered for a path. */
 function methodsOf({ routes }: Hono, path: string): readonly string[] {
-  const here = routes.filter((route) =>
+  const matching = routes.filter((route) =>
     new RegExp(`^${route.path.replace(":id", "[^/]+")}$`).test(path),
   );
-  return [...new Set(here.map(({ method }) => method))];
+  return [...new Set(matching.map(({ method }) => method))];
 }
 
 function limitBody(maxSize: number): MiddlewareHandler {
   return bodyLimit({
     maxSize,
     onError: () => {
-      throw new Refusal(413, `the body must have at most ${grouped(maxSize)} bytes`);
+      throw new HttpError(413, `body must be at most ${formatThousands(maxSize)} bytes`);
     },
   });
 }
 
-function streamOf(pieces: Iterable<string>): ReadableStream {
-  return ReadableStream.from(pieces).pipeThrough(new TextEncoderStream());
+function streamOf(chunks: Iterable<string>): ReadableStream {
+  return ReadableStream.from(chunks).pipeThrough(new TextEncoderStream());
 }

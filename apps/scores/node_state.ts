@@ -1,47 +1,48 @@
 /**
- * How a node is doing: for people, for load balancers and for Prometheus.
+ * Health status and Prometheus metrics of a scores node.
  *
  * @module
  */
 import type { Mesh } from "../../robots/mesh/mesh.ts";
 import type { Json } from "../../robots/mesh/values.ts";
 import type { Scoreboard } from "./core/scoreboard.ts";
-import { Refusal } from "./requests.ts";
+import { HttpError } from "./requests.ts";
+import { formatMetric } from "../../coordinator/ui/web/prometheus.ts";
 
-const KEEPS_NOTHING = "this node cannot keep anything now: its disk is full, or gone";
+const PERSIST_ERROR = "cannot persist writes: disk full or unavailable";
 
 export class NodeState {
-  /** Addresses of peers where nobody has been yet. */
+  /** Peer addresses that have never accepted a connection. */
   readonly unreached = new Set<string>();
   #hasJoined = false;
   #isLeaving = false;
-  /** Whether the last write did not get to the disk. */
+  /** Whether the last flush failed. */
   #isFailing = false;
   readonly #mesh: Mesh;
   readonly #board: Scoreboard;
   readonly #warn: (line: string) => void;
-  /** Since when each other node is there. */
-  readonly #metMs = new Map<string, number>();
-  /** How old the last change of each other node was when it came. */
+  /** Time of each peer's latest membership event. */
+  readonly #connectedAtMs = new Map<string, number>();
+  /** Replication lag of the latest change from each peer. */
   readonly #lagsMs = new Map<string, number>();
-  /** Changes by node. */
+  /** Number of changes, by originating node. */
   readonly #changes = new Map<string, number>();
 
   constructor(mesh: Mesh, board: Scoreboard, warn: (line: string) => void = () => {}) {
     this.#mesh = mesh;
     this.#board = board;
     this.#warn = warn;
-    mesh.on("peer", ({ id }) => this.#metMs.set(id, mesh.nowMs()));
+    mesh.on("peer", ({ id }) => this.#connectedAtMs.set(id, mesh.nowMs()));
     board.onChange((_, after, by) => {
       this.#changes.set(by, (this.#changes.get(by) ?? 0) + 1);
-      // What was written before they met says nothing about the way.
-      if (after === undefined || !(after.atMs > (this.#metMs.get(by) ?? Infinity))) return;
+      // Writes made before the peer connected do not reflect replication lag.
+      if (after === undefined || !(after.atMs > (this.#connectedAtMs.get(by) ?? Infinity))) return;
       this.#lagsMs.set(by, Math.max(0, Math.round(mesh.nowMs() - after.atMs)));
     });
   }
 
-  /** It has what the others have. */
-  joined(): void {
+  /** Marks the initial sync as complete. */
+  markReady(): void {
     this.#hasJoined = true;
   }
 
@@ -50,7 +51,7 @@ export class NodeState {
     this.unreached.clear();
   }
 
-  /** Only a node that is `ok` should be asked by clients. */
+  /** Load balancers should route clients only to nodes whose status is `ok`. */
   get status(): "joining" | "ok" | "failing" | "leaving" {
     if (this.#isLeaving) return "leaving";
     if (!this.#hasJoined) return "joining";
@@ -58,24 +59,24 @@ export class NodeState {
   }
 
   /**
-   * Resolves when all that was written is on the disk.
+   * Resolves when all earlier writes are on disk.
    *
-   * @throws Refusal when it does not get there.
+   * @throws HttpError with status 503 if the flush fails.
    */
-  async keep(): Promise<void> {
+  async flush(): Promise<void> {
     try {
       await this.#mesh.flush();
       this.#isFailing = false;
     } catch {
-      if (!this.#isFailing && !this.#isLeaving) this.#warn(KEEPS_NOTHING);
+      if (!this.#isFailing && !this.#isLeaving) this.#warn(PERSIST_ERROR);
       this.#isFailing = true;
-      throw new Refusal(503, KEEPS_NOTHING);
+      throw new HttpError(503, PERSIST_ERROR);
     }
   }
 
   health(): Json {
-    // Nobody writes to a node that is not ok, so it has to find out by itself whether it is again.
-    if (this.#isFailing) this.keep().catch(() => {});
+    // An unhealthy node receives no writes, so retry the flush here to detect recovery.
+    if (this.#isFailing) this.flush().catch(() => {});
     const peers = this.#mesh.peers.map(({ id, address, status, clockSkewMs }) => {
       return { id, address, status, clockSkewMs, lagMs: this.#lagsMs.get(id) ?? null };
     });
@@ -85,20 +86,18 @@ export class NodeState {
 
   metrics(): string {
     const alive = this.#mesh.peers.filter(({ status }) => status === "alive").length;
+    const lags = [...this.#lagsMs].map(([node, lagMs]) => [node, lagMs / 1000] as const);
     return [
-      "# TYPE hearsay_scores_players gauge",
-      `hearsay_scores_players ${this.#board.size}`,
-      "# TYPE hearsay_scores_peers_alive gauge",
-      `hearsay_scores_peers_alive ${alive}`,
-      "# TYPE hearsay_scores_changes_total counter",
-      ...linesOf("hearsay_scores_changes_total", this.#changes),
-      "# TYPE hearsay_scores_lag_seconds gauge",
-      ...linesOf("hearsay_scores_lag_seconds", this.#lagsMs, 1000),
-      "",
-    ].join("\n");
+      formatMetric("scores_players", "gauge", "Players on the leaderboard.", this.#board.size),
+      formatMetric("scores_peers_alive", "gauge", "Peers that are alive.", alive),
+      formatMetric("scores_changes_total", "counter", "Changes by origin node.", {
+        label: "node",
+        values: this.#changes,
+      }),
+      formatMetric("scores_lag_seconds", "gauge", "Replication lag by origin node.", {
+        label: "node",
+        values: lags,
+      }),
+    ].join("");
   }
-}
-
-function linesOf(name: string, values: ReadonlyMap<string, number>, unit = 1): string[] {
-  return [...values].map(([node, value]) => `${name}{node="${node}"} ${value / unit}`);
 }

@@ -1,29 +1,28 @@
 /**
- * The leaderboard in a browser, as a node serves it.
+ * HTML of the leaderboard page.
  *
  * @module
  */
 import { readFileSync } from "node:fs";
-import { fileURLToPath } from "node:url";
 import type { ScoreRule } from "./core/shared_scores.ts";
 import { html } from "../../coordinator/ui/web/html.ts";
-import { inlineModules } from "../../coordinator/ui/web/inline_modules.ts";
-import { renderedPage } from "../../coordinator/ui/web/page.ts";
+import { loadPageScript } from "../../coordinator/ui/web/page_script.ts";
+import { renderDocument } from "../../coordinator/ui/web/page.ts";
 
-/** What becomes of a score that is sent in. */
+/** Form labels for each merge rule. */
 const FORMS: Readonly<Record<ScoreRule, { readonly title: string; readonly score: string }>> = {
   last: { title: "Set a score", score: "Score" },
-  max: { title: "Send a score", score: "Score: the best one stands" },
+  max: { title: "Submit a score", score: "Score (highest is kept)" },
   sum: { title: "Add points", score: "Points" },
 };
 
-/** @param id The node that serves it. */
-export function scoresPage(id: string, rule: ScoreRule): string {
+/** Renders the leaderboard page for the node named `id`. */
+export async function scoresPage(id: string, rule: ScoreRule): Promise<string> {
   const form = FORMS[rule];
-  return renderedPage({
+  return renderDocument({
     title: `Scores on ${id}`,
     style: readFileSync(new URL("page.css", import.meta.url), "utf8"),
-    script: inlineModules(fileURLToPath(new URL("client/main.ts", import.meta.url))),
+    script: await loadPageScript(new URL("client/main.ts", import.meta.url)),
     allowed: "connect-src 'self'",
     data: [],
     main: html`<main>
@@ -48,7 +47,7 @@ export function scoresPage(id: string, rule: ScoreRule): string {
           </thead>
           <tbody id="players"></tbody>
         </table>
-        <p id="nobody" hidden></p>
+        <p id="empty" hidden></p>
       </section>
       <aside>
         <form id="form">

@@ -1,113 +1,123 @@
 /**
- * What stands in a request, checked: whatever cannot be used is refused with one line.
+ * Parses and validates HTTP request parameters and bodies.
  *
  * @module
  */
 import type { Context } from "hono";
-import { grouped, quote } from "../../robots/engine/format.ts";
+import { formatThousands, quote } from "../../robots/engine/format.ts";
 import { isObject, parseJson } from "../../robots/engine/json.ts";
 import { encodeValue, type Json } from "../../robots/mesh/values.ts";
 import { isPlayerId } from "./core/player.ts";
 
-export type RefusalStatus = 400 | 401 | 403 | 404 | 405 | 409 | 413 | 429 | 503 | 507;
+export type HttpErrorStatus = 400 | 401 | 403 | 404 | 405 | 409 | 413 | 429 | 503 | 507;
 
-/** Why a request is not carried out. */
-export class Refusal extends Error {
-  override readonly name = "Refusal";
-  readonly status: RefusalStatus;
+/** An error that is returned to the client with an HTTP status. */
+export class HttpError extends Error {
+  override readonly name = "HttpError";
+  readonly status: HttpErrorStatus;
 
-  constructor(status: RefusalStatus, message: string) {
+  constructor(status: HttpErrorStatus, message: string) {
     super(message);
     this.status = status;
   }
 }
 
-const WISHES = ["score", "metadata"];
+const UPDATE_FIELDS = ["score", "metadata"];
 
-/** Of one player, as JSON. */
+/** Maximum encoded size of one player's metadata. */
 export const METADATA_BYTES_MAX = 4096;
 
-const WHOLE = /^-?\d{1,16}$/;
+const INTEGER = /^-?\d{1,16}$/;
 
-/** A parameter behind the question mark; `undefined` when it is not there. */
+/** Returns a query parameter, or `undefined` if it is absent. */
 export function parameter(c: Context, name: string): string | undefined {
   checkEncoding(c);
   return c.req.query(name);
 }
 
-/** A player's id in the path. */
+/** Returns the validated player id from the request path. */
 export function idInPath(c: Context): string {
   checkEncoding(c);
-  return idOf(c.req.param("id"), "the player's id");
+  return parseId(c.req.param("id"), "player id");
 }
 
-export function idOf(text: string | undefined, what: string): string {
+export function parseId(text: string | undefined, name: string): string {
   const id = text?.trim();
   if (id !== undefined && isPlayerId(id)) return id;
-  throw new Refusal(400, `${what} must be 1 to 128 characters that can be seen: got ${got(text)}`);
+  throw new HttpError(400, `${name} must be 1 to 128 printable characters, got ${preview(text)}`);
 }
 
-/** @param value A number, or the text of one that cannot be used. */
-export function scoreOf(value: unknown): number {
-  // Without the sign of a negative zero.
+/** Validates a score. @throws HttpError if `value` is not a safe integer. */
+export function parseScore(value: unknown): number {
+  // Adding zero normalizes -0.
   if (Number.isSafeInteger(value)) return (value as number) + 0;
-  const most = grouped(Number.MAX_SAFE_INTEGER);
-  throw new Refusal(
+  const max = formatThousands(Number.MAX_SAFE_INTEGER);
+  throw new HttpError(
     400,
-    `score must be a whole number from -${most} to ${most}: got ${got(value)}`,
+    `score must be an integer from -${max} to ${max}, got ${preview(value)}`,
   );
 }
 
-/** The number that a text is; any other text stays. */
-export function numberIn(text: string | undefined): number | string | undefined {
-  return text !== undefined && WHOLE.test(text) ? Number(text) : text;
+/**
+ * Converts a decimal integer string to a number. Other input is returned unchanged for the error
+ * message.
+ */
+export function coerceInteger(text: string | undefined): number | string | undefined {
+  return text !== undefined && INTEGER.test(text) ? Number(text) : text;
 }
 
-/** A whole number; `usual` when it is not there. */
-export function countOf(
+/** Parses an integer from 0 to `max`. Returns `fallback` if the parameter is absent. */
+export function parseCount(
   text: string | undefined,
   name: string,
-  usual: number,
+  fallback: number,
   max: number,
 ): number {
-  if (text === undefined) return usual;
-  const count = numberIn(text);
+  if (text === undefined) return fallback;
+  const count = coerceInteger(text);
   if (typeof count === "number" && count >= 0 && count <= max) return count;
-  throw new Refusal(
+  throw new HttpError(
     400,
-    `${name} must be a whole number from 0 to ${grouped(max)}: got ${got(text)}`,
+    `${name} must be an integer from 0 to ${formatThousands(max)}, got ${preview(text)}`,
   );
 }
 
-/** What a client wants a player to be. */
-export interface Wish {
+/** Partial update of a player; undefined fields stay unchanged. */
+export interface PlayerUpdate {
   readonly score: number | undefined;
-  /** `null`: nothing. */
+  /** `null` deletes the metadata. */
   readonly metadata: Json | undefined;
 }
 
-/** The body of `PUT /players/:id`. */
-export function wishOf(text: string): Wish {
-  const body = parsed(text);
-  const hasOthers = isObject(body) && Object.keys(body).some((key) => !WISHES.includes(key));
-  if (!isObject(body) || hasOthers || Object.keys(body).length === 0)
-    throw new Refusal(400, 'the body must be {"score":WHOLE,"metadata":ANY}, or one of them');
+/** Parses the body of `PUT /players/:id`. */
+export function parsePlayerUpdate(text: string): PlayerUpdate {
+  const body = tryParseJson(text);
+  const hasUnknownFields =
+    isObject(body) && Object.keys(body).some((key) => !UPDATE_FIELDS.includes(key));
+  if (!isObject(body) || hasUnknownFields || Object.keys(body).length === 0)
+    throw new HttpError(
+      400,
+      'body must be {"score":INTEGER,"metadata":ANY} with at least one of the two fields',
+    );
   const metadata = body["metadata"] as Json | undefined;
   if (metadata !== undefined && bytesOf(metadata) > METADATA_BYTES_MAX)
-    throw new Refusal(413, `metadata must have at most ${grouped(METADATA_BYTES_MAX)} bytes`);
-  return { score: "score" in body ? scoreOf(body["score"]) : undefined, metadata };
+    throw new HttpError(
+      413,
+      `metadata must be at most ${formatThousands(METADATA_BYTES_MAX)} bytes`,
+    );
+  return { score: "score" in body ? parseScore(body["score"]) : undefined, metadata };
 }
 
 function bytesOf(metadata: Json): number {
   try {
     return Buffer.byteLength(encodeValue(metadata));
   } catch (error) {
-    // Numbers such as 1e999 are none.
-    throw new Refusal(400, (error as Error).message);
+    // Encoding fails for non-finite numbers such as 1e999.
+    throw new HttpError(400, (error as Error).message);
   }
 }
 
-function parsed(text: string): unknown {
+function tryParseJson(text: string): unknown {
   try {
     return parseJson(text);
   } catch {
@@ -115,16 +125,19 @@ function parsed(text: string): unknown {
   }
 }
 
-function got(value: unknown): string {
+function preview(value: unknown): string {
   return quote(value, 40);
 }
 
-/** Hono leaves what it cannot decode as it is, and then another player would be meant. */
+/**
+ * Rejects invalid percent-encoding. Hono passes it through undecoded, which would address a
+ * different player.
+ */
 function checkEncoding({ req }: Context): void {
   if (!req.url.includes("%")) return;
   try {
     decodeURIComponent(req.url);
   } catch {
-    throw new Refusal(400, "the address must be encoded as UTF-8");
+    throw new HttpError(400, "URL must be percent-encoded UTF-8");
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Scores in the simulated world, by each rule at once: players get scores at any node while everything goes wrong.
- * All nodes must come to have the same ranks, and no acknowledged score may be lost.
+ * Simulates scoreboards with all three merge rules under faults. Every node must converge to the
+ * same ranking without losing an acknowledged score.
  *
  * @module
  */
@@ -16,17 +16,17 @@ import {
   sharedScores,
 } from "./core/shared_scores.ts";
 import {
-  beginMeshGeneration,
+  startMeshInstance,
   BYTES,
-  type MeshGeneration,
-} from "../../coordinator/simulator/world/system/mesh_life.ts";
+  type MeshInstance,
+} from "../../coordinator/simulator/world/system/mesh_instance.ts";
 import type {
   Invariant,
   System,
   SystemNode,
 } from "../../coordinator/simulator/world/system/system.ts";
 
-/** Few, so that writes meet. */
+/** Kept small so that writes often conflict. */
 const PLAYERS = 4;
 
 const SCORE_MAX = 20;
@@ -43,14 +43,14 @@ interface Write extends ScoresOperation {
 
 interface ScoresNode extends SystemNode<Uint8Array, ScoresOperation> {
   readonly boards: Readonly<Record<ScoreRule, Scoreboard>>;
-  /** Of this life. */
+  /** Writes made in the current generation. */
   readonly writes: readonly Write[];
 }
 
-export const scoresSystem: System<Uint8Array, ScoresOperation, ScoresNode> = {
+const scoresSystem: System<Uint8Array, ScoresOperation, ScoresNode> = {
   codec: BYTES,
   create(environment) {
-    const generation = beginMeshGeneration(environment);
+    const generation = startMeshInstance(environment);
     const mesh = meshOf(generation);
     const board = (rule: ScoreRule): Scoreboard =>
       new Scoreboard(sharedScores(mesh, rule), () => mesh.nowMs());
@@ -86,8 +86,8 @@ export const scoresSystem: System<Uint8Array, ScoresOperation, ScoresNode> = {
 
 export default scoresSystem;
 
-/** The collections of a mesh, as `Mesh` makes them. */
-function meshOf(generation: MeshGeneration): ScoresMesh {
+/** Adapts a simulated generation to the collection API of `Mesh`. */
+function meshOf(generation: MeshInstance): ScoresMesh {
   const map = (name: string, options?: { readonly merge?: "sum" }): unknown =>
     options?.merge === undefined
       ? new MeshMap(generation.store, name)
@@ -95,7 +95,7 @@ function meshOf(generation: MeshGeneration): ScoresMesh {
   return { map: map as ScoresMesh["map"], nowMs: () => generation.core.nowMs() };
 }
 
-/** Who wrote a score is not a part of it. */
+/** Returns the ranking without the writer field, which need not match across nodes. */
 function rankingOf(board: Scoreboard): Omit<Player, "by">[] {
   return [...board.from(0)].map(({ id, score, atMs, nanos }) => ({ id, score, atMs, nanos }));
 }
@@ -104,21 +104,23 @@ function noScoreLost(): Invariant<ScoresNode, ScoresOperation> {
   const generations = new Set<readonly Write[]>();
   return {
     name: "no_score_lost",
-    operated({ node }) {
+    afterOperation({ node }) {
       generations.add(node.writes);
       return undefined;
     },
-    ended([any]) {
+    atEnd([first]) {
       const writes = [...generations].flat();
       for (let i = 0; i < PLAYERS; i++) {
         for (const rule of ["max", "sum"] as const) {
-          const own = writes.filter((each) => each.rule === rule && each.player === `p${i}`);
-          const [least, most] = [own.filter((each) => each.isAcknowledged), own].map((each) =>
-            amount(rule, each),
+          const playerWrites = writes.filter(
+            (each) => each.rule === rule && each.player === `p${i}`,
+          );
+          const [min, max] = [playerWrites.filter((each) => each.isAcknowledged), playerWrites].map(
+            (each) => aggregate(rule, each),
           ) as [number, number];
-          const score = any!.node.boards[rule].get(`p${i}`)?.score ?? 0;
-          if (score < least || score > most)
-            return `the ${rule} of p${i} must be ${least} to ${most}: it is ${score}`;
+          const score = first!.node.boards[rule].get(`p${i}`)?.score ?? 0;
+          if (score < min || score > max)
+            return `${rule} score of p${i} must be from ${min} to ${max}, got ${score}`;
         }
       }
       return undefined;
@@ -126,23 +128,23 @@ function noScoreLost(): Invariant<ScoresNode, ScoresOperation> {
   };
 }
 
-function amount(rule: "max" | "sum", writes: readonly Write[]): number {
+function aggregate(rule: "max" | "sum", writes: readonly Write[]): number {
   const scores = writes.map(({ score }) => score);
   return rule === "max" ? Math.max(0, ...scores) : scores.reduce((sum, score) => sum + score, 0);
 }
 
-/** The order that is kept is the one that sorting gives. */
+/** Checks that the incrementally maintained ranking is complete and sorted. */
 function ranksInOrder(): Invariant<ScoresNode, ScoresOperation> {
   return {
     name: "ranks_in_order",
-    stepped({ node }) {
+    afterStep({ node }) {
       for (const rule of SCORE_RULES) {
         const players = [...node.boards[rule].from(0)];
         const isSorted = players.every(
           (each, i) => i === 0 || compareRanks(players[i - 1]!, each) < 0,
         );
         if (!isSorted || players.length !== node.boards[rule].size)
-          return `all players must be in order: got ${JSON.stringify(players)}`;
+          return `ranking must be complete and sorted, got ${JSON.stringify(players)}`;
       }
       return undefined;
     },

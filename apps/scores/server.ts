@@ -1,5 +1,5 @@
 /**
- * A node of `hearsay scores`: a server that clients ask, and a member of the mesh behind it. Both have one port.
+ * A `hearsay scores` node: serves the HTTP API and mesh traffic on one port.
  *
  * @module
  */
@@ -16,23 +16,27 @@ import { reachableHost } from "../../robots/platform/reachable_host.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
 import { CONTENT_TYPE, HttpTransport } from "../../robots/transport/http/http_transport.ts";
 import type { Transport } from "../../robots/transport/transport.ts";
-import { Clients, type ClientsOptions } from "./clients.ts";
-import { findMisfits } from "./misfits.ts";
+import { ScoresService, type ScoresServiceOptions } from "./service.ts";
+import { warnOnConfigMismatch } from "./config_mismatch.ts";
 
-export interface ScoresOptions extends ClientsOptions {
-  /** The name of this node: no other one has it. @default that of the machine, and the port */
+export interface ScoresOptions extends ScoresServiceOptions {
+  /** Unique node name. @default hostname and port */
   readonly id?: string;
-  /** The address to listen at; all of them when it is empty. */
+  /** Address to listen on; empty for all interfaces. */
   readonly host: string;
-  /** 0: any that is free. */
+  /** Port to listen on; 0 picks a free port. */
   readonly port: number;
-  /** Where others reach it. @default the host, or an address of this machine */
+  /**
+   * Address that peers connect to, as `host:port`.
+   *
+   * @default the host, or an address of this machine
+   */
   readonly advertise?: string;
-  /** Between two comparisons with another node, milliseconds. */
+  /** Anti-entropy interval in milliseconds. */
   readonly intervalMs: number;
-  /** Nodes that are told of a change at once; they pass it on. @default 4 */
+  /** Number of peers to which each change is pushed. @default 4 */
   readonly fanout?: number;
-  /** Puts something between nodes, such as faults. */
+  /** Wraps the datagram transport, for example to inject faults. */
   readonly through?: (datagrams: Transport) => Transport;
   /** Certificate and key (PEM), for HTTPS. */
   readonly tls?: { readonly cert: string; readonly key: string };
@@ -40,39 +44,44 @@ export interface ScoresOptions extends ClientsOptions {
 
 type Listener = (request: IncomingMessage, response: ServerResponse) => void;
 
-/** With a port, or some digits, it is still a name that a node can have. */
+/** Leaves room for a port or random suffix within the node name limit. */
 const NAME_CHARACTERS_MAX = 58;
 
-/** Docker kills a container that has not stopped after ten seconds. */
-const HAND_OVER_MS_MAX = 7000;
+/** Shorter than the ten seconds that Docker waits before killing a container. */
+const DRAIN_TIMEOUT_MS = 7000;
 
 export class ScoresServer {
   readonly url: string;
   readonly #options: ScoresOptions;
   readonly #server: Server;
-  #listener: Listener = refuse;
-  #parts!: { readonly mesh: Mesh; readonly clients: Clients };
-  /** Until the node has begun, again if its name was taken. */
-  #begun: Promise<void>;
+  #listener: Listener = respondUnavailable;
+  #parts!: { readonly mesh: Mesh; readonly service: ScoresService };
+  /** Resolves when startup, or a restart after a name conflict, completes. */
+  #started: Promise<void>;
 
   private constructor(url: string, id: string, server: Server, options: ScoresOptions) {
     this.url = url;
     this.#options = options;
     this.#server = server;
     server.on("request", (request, response) => this.#listener(request, response));
-    this.#begun = this.#begin(id);
+    this.#started = this.#start(id);
   }
 
-  /** @throws UserError when the address is not to be had, or the certificate is none. */
+  /**
+   * Starts a node.
+   *
+   * @throws UserError if the address is unavailable or the certificate is invalid.
+   */
   static async open(options: ScoresOptions): Promise<ScoresServer> {
     const { host, tls } = options;
     const server = tls === undefined ? createServer() : secureServer(tls);
     const port = await listen(server, host, options.port);
-    const outer = reachableHost(host || "0.0.0.0");
-    const address = options.advertise ?? `${isIPv6(outer) ? `[${outer}]` : outer}:${port}`;
+    const publicHost = reachableHost(host || "0.0.0.0");
+    const address =
+      options.advertise ?? `${isIPv6(publicHost) ? `[${publicHost}]` : publicHost}:${port}`;
     const url = `http${tls === undefined ? "" : "s"}://${address}/`;
-    const node = new ScoresServer(url, options.id ?? nameAt(port), server, options);
-    await node.#begun;
+    const node = new ScoresServer(url, options.id ?? defaultName(port), server, options);
+    await node.#started;
     return node;
   }
 
@@ -80,8 +89,8 @@ export class ScoresServer {
     return this.#parts.mesh;
   }
 
-  /** @param before What the node was under a name that another one has. */
-  async #begin(id: string, before?: Mesh): Promise<void> {
+  /** @param previous The closed mesh whose data is carried over after a name conflict. */
+  async #start(id: string, previous?: Mesh): Promise<void> {
     const { peers, intervalMs, fanout, dir, keys = [], tls, through, warn } = this.#options;
     const transport = new HttpTransport({
       self: id,
@@ -89,7 +98,7 @@ export class ScoresServer {
       keys,
       insecure: true,
       ...(through && { through }),
-      // Nodes may share a certificate that nobody else has signed.
+      // Trust the local certificate so that nodes can share a self-signed one.
       ...(tls && { ca: [...rootCertificates, tls.cert].join("\n") }),
     });
     const mesh = await Mesh.open(
@@ -101,49 +110,51 @@ export class ScoresServer {
         ...(dir !== undefined && { dir }),
         ...(fanout !== undefined && { fanout }),
       },
-      before,
+      previous,
     );
-    mesh.on("ended", () => (this.#begun = this.#rename()));
+    mesh.on("nameConflict", () => (this.#started = this.#rename()));
     if (warn !== undefined)
-      findMisfits(mesh, this.#options.merge ?? "last", peers.length > 0, warn);
-    const clients = new Clients(mesh, transport.address, this.#options);
-    this.#parts = { mesh, clients };
-    const serveClient = getRequestListener(clients.fetch);
+      warnOnConfigMismatch(mesh, this.#options.merge ?? "last", peers.length > 0, warn);
+    const service = new ScoresService(mesh, transport.address, this.#options);
+    this.#parts = { mesh, service };
+    const serveClient = getRequestListener(service.fetch);
     this.#listener = (request, response) => {
       if (request.headers["content-type"] === CONTENT_TYPE) transport.listener(request, response);
       else void serveClient(request, response);
     };
   }
 
-  /** Goes on under another name, because whoever has written here was promised that it counts. */
+  /**
+   * Restarts under a new name. Exiting instead would lose writes that were already acknowledged.
+   */
   async #rename(): Promise<void> {
-    const { mesh, clients } = this.#parts;
-    this.#listener = refuse;
-    clients.close();
+    const { mesh, service } = this.#parts;
+    this.#listener = respondUnavailable;
+    service.close();
     this.#server.closeAllConnections();
     await mesh.close();
     const id = `${mesh.id.slice(0, NAME_CHARACTERS_MAX)}-${randomBytes(2).toString("hex")}`;
-    this.#options.warn?.(`another node is named ${mesh.id}, too: this one goes on as ${id}`);
-    await this.#begin(id, mesh);
+    this.#options.warn?.(`node name ${mesh.id} is already in use; continuing as ${id}`);
+    await this.#start(id, mesh);
   }
 
-  /** Answers a client's request without a connection. */
-  async answer(request: Request): Promise<Response> {
-    return this.#parts.clients.fetch(request);
+  /** Handles a client request in-process, without a socket. */
+  async handle(request: Request): Promise<Response> {
+    return this.#parts.service.fetch(request);
   }
 
   async close(): Promise<void> {
-    await this.#begun;
-    const { mesh, clients } = this.#parts;
-    clients.close();
-    await mesh.handOver(HAND_OVER_MS_MAX);
-    await this.#begun;
-    // Its name was taken meanwhile, and it has begun again.
+    await this.#started;
+    const { mesh, service } = this.#parts;
+    service.close();
+    await mesh.drain(DRAIN_TIMEOUT_MS);
+    await this.#started;
+    // A name conflict restarted the node during the drain, so close the new mesh too.
     if (mesh !== this.mesh) return this.close();
     try {
       await mesh.close();
     } catch (error) {
-      throw new UserError(`cannot keep what was written last: ${(error as Error).message}`);
+      throw new UserError(`cannot persist pending writes: ${(error as Error).message}`);
     } finally {
       const closed = once(this.#server, "close");
       this.#server.close();
@@ -153,8 +164,8 @@ export class ScoresServer {
   }
 }
 
-/** Until the node has begun. */
-function refuse(_: IncomingMessage, response: ServerResponse): void {
+/** Responds with 503 while the node is starting. */
+function respondUnavailable(_: IncomingMessage, response: ServerResponse): void {
   response.writeHead(503, { "retry-after": "1" }).end();
 }
 
@@ -163,7 +174,7 @@ function secureServer(tls: NonNullable<ScoresOptions["tls"]>): Server {
     return createSecureServer(tls);
   } catch (error) {
     throw new UserError(
-      `cannot serve HTTPS because certificate and key must be PEM and belong together: ${(error as Error).message}`,
+      `cannot serve HTTPS: certificate and key must be a matching PEM pair: ${(error as Error).message}`,
       2,
     );
   }
@@ -174,14 +185,14 @@ async function listen(server: Server, host: string, port: number): Promise<numbe
     await once(host === "" ? server.listen(port) : server.listen(port, host), "listening");
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
-    const why = code === "EADDRINUSE" ? "somebody else uses it" : message;
-    throw new UserError(`cannot listen at ${host}:${port}: ${why}`);
+    const reason = code === "EADDRINUSE" ? "address already in use" : message;
+    throw new UserError(`cannot listen on ${host}:${port}: ${reason}`);
   }
   return (server.address() as AddressInfo).port;
 }
 
-/** A name that no other node has. */
-function nameAt(port: number): string {
+/** Derives a unique node name from the hostname and port. */
+function defaultName(port: number): string {
   const machine = hostname()
     .replaceAll(/[^\w.-]/g, "")
     .slice(0, NAME_CHARACTERS_MAX);

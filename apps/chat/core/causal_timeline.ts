@@ -1,6 +1,5 @@
 /**
- * All events in an order that is the same for everybody who has them, and in which each comes after what its author
- * had seen.
+ * Sorts events into a total order that respects causality and is the same on every node.
  *
  * @module
  */
@@ -8,7 +7,7 @@ import type { ChatEvent } from "./event.ts";
 import type { Projection } from "./projection.ts";
 
 export const causalTimeline: Projection<ChatEvent[]> = {
-  begin: () => [],
+  create: () => [],
   add: (events, event) => insert(events, event, compareEvents),
   copy: (events) => events.slice(),
 };
@@ -18,17 +17,17 @@ export function compareEvents(a: ChatEvent, b: ChatEvent): number {
   return a.author === b.author ? a.seq - b.seq : a.author < b.author ? -1 : 1;
 }
 
-/** Keeps an array in order. Most events come last. */
+/** Inserts an event into a sorted array. Appending is the common case. */
 export function insert(
   events: ChatEvent[],
   event: ChatEvent,
   compare: (a: ChatEvent, b: ChatEvent) => number,
 ): void {
-  events.splice(placeOf(events, event, compare), 0, event);
+  events.splice(lowerBound(events, event, compare), 0, event);
 }
 
-/** How many of the events come before this one. */
-export function placeOf(
+/** Returns the number of events that sort before `event`, using binary search. */
+export function lowerBound(
   events: readonly ChatEvent[],
   event: ChatEvent,
   compare: (a: ChatEvent, b: ChatEvent) => number,

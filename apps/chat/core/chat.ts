@@ -1,6 +1,6 @@
 /**
- * A participant of a chat on a mesh: its commands become events of the shared log, and all events of the log become
- * its conversation.
+ * Core of a chat participant: turns commands into events in the shared log, and log events into a
+ * conversation.
  *
  * @module
  */
@@ -11,20 +11,21 @@ import { decodeHoldings, encodeHoldings } from "./holdings.ts";
 import type { SharedLog } from "./shared_log.ts";
 
 /**
- * An event that is further ahead of the mesh is not followed: whoever wrote it could push all others to the end of
- * time. A clock that is set to a wrong day or month is followed, so answers come after their questions.
+ * Events further ahead of the mesh clock do not advance the local clock, or an attacker could
+ * exhaust the timestamp range. One year still preserves causal order for clocks set to the wrong
+ * day or month.
  */
 const AHEAD_MS_MAX = 366 * 24 * 3600 * 1000;
 
 export interface ChatOptions {
-  /** {@linkcode ChatEvent.author}: another one for each life. */
+  /** The {@linkcode ChatEvent.author} of local events; unique per generation. */
   readonly author: string;
   readonly log: SharedLog;
-  /** By the clock of the mesh. */
+  /** Reads the mesh clock. */
   readonly nowMs: () => number;
   readonly wallMs: () => number;
-  /** Milliseconds that never go back. */
-  readonly steadyMs: () => number;
+  /** Reads a monotonic clock. */
+  readonly monotonicMs: () => number;
   readonly sign?: (event: ChatEvent) => ChatEvent;
 }
 
@@ -33,7 +34,7 @@ export class Chat {
   #conversation = new Conversation();
   readonly #options: ChatOptions;
   #last: ChatEvent | undefined;
-  /** As long as it takes part. */
+  /** Current display name; `undefined` before joining and after leaving. */
   #name: string | undefined;
 
   constructor(options: ChatOptions) {
@@ -45,15 +46,15 @@ export class Chat {
     return this.#conversation;
   }
 
-  /** Carries out a command: its event is in the log afterwards, and travels on by itself. */
-  perform(command: Command): Decision {
+  /** Executes a command and appends the resulting events to the replicated log. */
+  execute(command: Command): Decision {
     const { author, log, nowMs, wallMs, sign = (event) => event } = this.#options;
     const { frontier, now } = this.conversation;
     const untilMs = nowMs() + AHEAD_MS_MAX;
     const latestMs = now.timeline.findLast(({ orderMs }) => orderMs <= untilMs)?.orderMs ?? 0;
-    const isFollowed = ([other]: [string, number]): boolean =>
+    const isDependency = ([other]: [string, number]): boolean =>
       other !== author && now.authors.get(other)!.events.at(-1)!.orderMs <= untilMs;
-    const seen = Object.fromEntries(Object.entries(frontier).filter(isFollowed));
+    const seen = Object.fromEntries(Object.entries(frontier).filter(isDependency));
     const decision = decide(command, {
       author,
       seq: this.#last?.seq ?? 0,
@@ -74,24 +75,24 @@ export class Chat {
     return { kind: "accepted", events };
   }
 
-  /** Takes an event of the log into the conversation. Returns whether it is new. */
+  /** Adds an event to the conversation and returns whether it was new. */
   receive(event: ChatEvent): boolean {
-    return this.conversation.receive(event, this.#options.steadyMs());
+    return this.conversation.receive(event, this.#options.monotonicMs());
   }
 
-  /** Begins the conversation anew, with these events. */
+  /** Replaces the conversation with one built from `events`. */
   rebuild(events: Iterable<ChatEvent>): void {
     this.#conversation = new Conversation();
     for (const event of events) this.receive(event);
   }
 
-  /** What others should hear with each probe. */
-  get attachment(): Uint8Array {
+  /** Summary of the local events, piggybacked on each probe. */
+  get probePayload(): Uint8Array {
     return encodeHoldings(this.conversation.now.authors);
   }
 
-  /** @param from The participant that it came from. */
-  attached(from: string, attachment: Uint8Array): void {
-    this.conversation.hear(from, decodeHoldings(attachment));
+  /** Records the event summary in a probe from participant `from`. */
+  receiveProbePayload(from: string, payload: Uint8Array): void {
+    this.conversation.recordHoldings(from, decodeHoldings(payload));
   }
 }

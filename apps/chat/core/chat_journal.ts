@@ -1,5 +1,5 @@
 /**
- * The events that a participant has seen, on disk: records of proto/chat.proto in a journal.
+ * Stores chat events in a journal, encoded as defined in proto/chat.proto.
  *
  * @module
  */
@@ -13,21 +13,23 @@ import { type ChatEvent, readEvent } from "./event.ts";
 
 const { ChatRecord } = hearsay.v1;
 
-/** The file of the journal in its folder. */
-const NAME = "chat";
+/** File name of the journal. */
+const JOURNAL_FILE = "chat";
 
 /**
+ * Append-only store of chat events.
+ *
  * @example
  * ```ts
  * import { mkdtempSync } from "node:fs";
  * import { ChatJournal, readJournal } from "./chat_journal.ts";
- * const folder = mkdtempSync("/tmp/chat-");
- * const journal = await ChatJournal.open(folder);
+ * const directory = mkdtempSync("/tmp/chat-");
+ * const journal = await ChatJournal.open(directory);
  * const at = { seen: {}, orderMs: 5, wallMs: 5, signature: "" };
  * journal.append({ kind: "message", author: "ann", seq: 1, text: "hello", ...at });
- * await journal.flush(); // Now it survives a kill.
+ * await journal.flush(); // The event is now durable.
  * await journal.close();
- * for (const event of readJournal(folder)) console.log(event.author, event.kind); // ann message
+ * for (const event of readJournal(directory)) console.log(event.author, event.kind); // ann message
  * ```
  */
 export class ChatJournal {
@@ -37,22 +39,28 @@ export class ChatJournal {
     this.#journal = journal;
   }
 
-  /** @throws UserError when the folder is not writable or in use, or the journal is damaged. */
+  /**
+   * Opens or creates the journal.
+   *
+   * @throws UserError if the directory is unwritable or in use, or the journal is corrupt.
+   */
   static async open(directory: string): Promise<ChatJournal> {
-    return new ChatJournal(await openJournal(directory, NAME));
+    return new ChatJournal(await openJournal(directory, JOURNAL_FILE));
   }
 
-  /** The events of earlier processes, in the order in which they came. Read them once, before the first append. */
+  /** Stored events in arrival order. Iterate once, before the first append. */
   get events(): Iterable<ChatEvent> {
     return eventsOf(this.#journal.records);
   }
 
-  /** Begins to write an event. Append each one once. */
+  /** Queues an event for writing. The caller must not append duplicates. */
   append(event: ChatEvent): void {
     this.#journal.append(encodeRecord(event));
   }
 
-  /** Resolves when all events appended before would survive a kill; rejects for ever after the disk has failed. */
+  /**
+   * Resolves when all appended events are durable. After a disk failure, every later call rejects.
+   */
   flush(): Promise<void> {
     return this.#journal.flush();
   }
@@ -63,21 +71,21 @@ export class ChatJournal {
 }
 
 /**
- * The events in a folder, also while a chat goes on there.
+ * Reads the events stored in a directory, even while a chat is using it.
  *
- * @throws UserError when there is no journal, or a damaged one.
+ * @throws UserError if the journal is missing or corrupt.
  */
 export function* readJournal(directory: string): Generator<ChatEvent, void> {
-  if (!existsSync(join(directory, NAME))) {
-    const rule = "it must be the folder of a chat";
+  if (!existsSync(join(directory, JOURNAL_FILE))) {
+    const reason = "not a chat directory";
     throw new UserError(
-      `cannot read ${directory} because ${rule}: it has no file ${JSON.stringify(NAME)}`,
+      `cannot read ${directory}: ${reason} (missing file ${JSON.stringify(JOURNAL_FILE)})`,
     );
   }
-  yield* eventsOf(new FileDisk(directory).records(NAME));
+  yield* eventsOf(new FileDisk(directory).records(JOURNAL_FILE));
 }
 
-export function encodeRecord(event: ChatEvent): Uint8Array {
+function encodeRecord(event: ChatEvent): Uint8Array {
   const { author, seq, orderMs, wallMs, signature } = event;
   const seen = Object.entries(event.seen).map(([other, last]) => ({ author: other, seq: last }));
   return ChatRecord.encode({
@@ -91,8 +99,8 @@ export function encodeRecord(event: ChatEvent): Uint8Array {
   }).finish();
 }
 
-/** `undefined` for what a later version has written. */
-export function decodeRecord(bytes: Uint8Array): ChatEvent | undefined {
+/** Decodes a record. Returns `undefined` for event kinds added by a newer version. */
+function decodeRecord(bytes: Uint8Array): ChatEvent | undefined {
   const record = ChatRecord.decode(bytes);
   const { author, seq, orderMs, wallMs, signature, event: kind, message: text } = record;
   const name = record.joined ?? record.named;

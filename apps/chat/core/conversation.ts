@@ -1,54 +1,52 @@
 /**
- * What one participant knows of a chat: all events that have come here, the projections of them, and which events
- * are still missing.
+ * One participant's chat state: received events, their projections, and known gaps.
  *
  * @module
  */
-import { type Authors, byAuthor, frontierOf, type Gap, gapsIn, hasEvent } from "./authors.ts";
-import { causalTimeline, compareEvents, placeOf } from "./causal_timeline.ts";
+import { type Authors, byAuthor, frontierOf, type Gap, findGaps, hasEvent } from "./authors.ts";
+import { causalTimeline, compareEvents, lowerBound } from "./causal_timeline.ts";
 import type { ChatEvent, Heads } from "./event.ts";
-import { authorHash, type Holdings, lackedIn } from "./holdings.ts";
+import { authorHash, type Holdings, missingFrom } from "./holdings.ts";
 import { participants, type Participants } from "./participants.ts";
 import { Projected } from "./projection.ts";
 
-/** The projections after some of the events. */
+/** Projected state after some prefix of the received events. */
 export interface Projections {
   readonly timeline: readonly ChatEvent[];
   readonly authors: Authors;
   readonly participants: Participants;
 }
 
-/** Without news for so long a view counts as stable: a heuristic, since nobody can know what is on its way. */
+/**
+ * Quiet period after which a view counts as stable. This is a heuristic, since in-flight events are
+ * undetectable.
+ */
 export const QUIET_MS = 3000;
 
-/** Begins the name of an author of whom nothing has come yet. */
+/** Prefix of the placeholder name for an author known only by hash. */
 export const UNKNOWN_AUTHOR = "?";
 
-interface Heard {
+interface PeerReport {
   readonly holdings: Holdings;
-  /** What was here then and not there. */
-  readonly lacked: readonly Gap[];
+  /** Local events that the peer was missing when its report arrived. */
+  readonly missing: readonly Gap[];
 }
 
 export class Conversation {
-  /** In the order in which they arrived here. */
+  /** Events in arrival order. */
   readonly #events: ChatEvent[] = [];
   readonly #arrivedMs: number[] = [];
   readonly #timeline = new Projected(causalTimeline, this.#events);
   readonly #authors = new Projected(byAuthor, this.#events);
   readonly #participants = new Projected(participants, this.#events);
-  /** What others have said last that they have, by participant. */
-  readonly #others = new Map<string, Heard>();
+  /** Latest holdings reported by each participant. */
+  readonly #reports = new Map<string, PeerReport>();
 
   get events(): readonly ChatEvent[] {
     return this.#events;
   }
 
-  /**
-   * Takes in an event. Returns whether it is new.
-   *
-   * @param nowMs By a clock that never goes back.
-   */
+  /** Adds an event and returns whether it was new. @param nowMs Monotonic time. */
   receive(event: ChatEvent, nowMs: number): boolean {
     if (hasEvent(this.#authors.state, event)) return false;
     this.#events.push(event);
@@ -57,22 +55,28 @@ export class Conversation {
     return true;
   }
 
-  /** Another participant says which events it has. */
-  hear(participant: string, holdings: Holdings): void {
-    this.#others.set(participant, { holdings, lacked: lackedIn(holdings, this.#authors.state) });
+  /** Records which events another participant has. */
+  recordHoldings(participant: string, holdings: Holdings): void {
+    this.#reports.set(participant, {
+      holdings,
+      missing: missingFrom(holdings, this.#authors.state),
+    });
   }
 
   /**
-   * What is here and not at another participant, as it said last; `undefined`: it has not said anything.
+   * Returns the local events that a participant is missing, or `undefined` if it has not reported
+   * yet.
    *
-   * @param isSilent Whether nothing can have reached it since.
+   * @param isUnreachable If true, events added since its last report also count as missing.
    */
-  lackedBy(participant: string, isSilent: boolean): readonly Gap[] | undefined {
-    const heard = this.#others.get(participant);
-    return heard && (isSilent ? lackedIn(heard.holdings, this.#authors.state) : heard.lacked);
+  missingAt(participant: string, isUnreachable: boolean): readonly Gap[] | undefined {
+    const report = this.#reports.get(participant);
+    return (
+      report && (isUnreachable ? missingFrom(report.holdings, this.#authors.state) : report.missing)
+    );
   }
 
-  /** The projections now. They must not be changed. */
+  /** Current projections. Callers must not modify them. */
   get now(): Projections {
     return {
       timeline: this.#timeline.state,
@@ -90,39 +94,39 @@ export class Conversation {
     };
   }
 
-  /** All events that are missing here, for all that is known. */
+  /** Events known to be missing locally. */
   get gaps(): Gap[] {
     const names = new Map([...this.#authors.state.keys()].map((name) => [authorHash(name), name]));
     const heads = new Map<string, number[]>();
-    for (const { holdings } of this.#others.values()) {
+    for (const { holdings } of this.#reports.values()) {
       for (const [hash, { last }] of holdings) {
         const name = names.get(hash) ?? UNKNOWN_AUTHOR + hash;
         heads.set(name, [...(heads.get(name) ?? []), last]);
       }
     }
-    return gapsIn(this.#authors.state, heads);
+    return findGaps(this.#authors.state, heads);
   }
 
-  /** {@linkcode frontierOf} */
+  /** The causal frontier; see {@linkcode frontierOf}. */
   get frontier(): Heads {
     return frontierOf(this.#authors.state);
   }
 
   /**
-   * How many events at the beginning of the timeline are stable: nothing has come between them within the quiet
-   * period, and nothing that is missing belongs there.
+   * Returns the length of the timeline's stable prefix, which contains no gap and no event received
+   * within the quiet period.
    */
   stableCount(nowMs: number): number {
     const { timeline, authors } = this.now;
-    const firstNews = this.#arrivedMs.findLastIndex((atMs) => atMs <= nowMs - QUIET_MS) + 1;
-    const news = this.#events.slice(firstNews);
-    // What is missing comes after the last event before it.
-    const before = this.gaps.map(({ author, from }) => {
+    const firstRecent = this.#arrivedMs.findLastIndex((atMs) => atMs <= nowMs - QUIET_MS) + 1;
+    const recent = this.#events.slice(firstRecent);
+    // A missing event can sort anywhere after its author's preceding event.
+    const gapIndexes = this.gaps.map(({ author, from }) => {
       const events = authors.get(author)?.events ?? [];
       const known = events.findLast(({ seq }) => seq < from);
-      return known === undefined ? 0 : placeOf(timeline, known, compareEvents) + 1;
+      return known === undefined ? 0 : lowerBound(timeline, known, compareEvents) + 1;
     });
-    const places = news.map((event) => placeOf(timeline, event, compareEvents));
-    return [...places, ...before].reduce((a, b) => Math.min(a, b), timeline.length);
+    const recentIndexes = recent.map((event) => lowerBound(timeline, event, compareEvents));
+    return [...recentIndexes, ...gapIndexes].reduce((a, b) => Math.min(a, b), timeline.length);
   }
 }

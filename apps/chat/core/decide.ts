@@ -1,11 +1,10 @@
 /**
- * What participants want to do, and the events that come of it. Nothing else happens here: who calls it hands the
- * events on.
+ * Pure command handler: validates a chat command and returns the events for the caller to publish.
  *
  * @module
  */
 import { type ChatEvent, type Heads, TIME_MS_MAX } from "./event.ts";
-import { refusalOf, refusalOfName } from "./text_rules.ts";
+import { validateText, validateName } from "./text_rules.ts";
 
 export type Command =
   | { readonly kind: "join"; readonly name: string }
@@ -13,38 +12,40 @@ export type Command =
   | { readonly kind: "say"; readonly text: string }
   | { readonly kind: "leave" };
 
-/** What the author of a command knows when it is given. */
-export interface Situation {
+/** The author's state when a command is issued. */
+export interface AuthorState {
   readonly author: string;
-  /** Its last event, or 0. */
+  /** Sequence number of the author's last event, or 0. */
   readonly seq: number;
-  /** Its name, as long as it takes part. */
+  /** Current display name; `undefined` before joining and after leaving. */
   readonly name: string | undefined;
   readonly seen: Heads;
-  /** The latest of all events that it has seen, or 0. */
+  /** Highest `orderMs` that the author has seen, or 0. */
   readonly latestMs: number;
-  /** By the clock of the mesh. */
+  /** Current time on the mesh clock. */
   readonly nowMs: number;
   readonly wallMs: number;
 }
 
-/** Events are not signed yet. */
+/** Outcome of a command. Events returned by {@linkcode decide} are not yet signed. */
 export type Decision =
   | { readonly kind: "accepted"; readonly events: readonly ChatEvent[] }
   | { readonly kind: "refused"; readonly reason: string };
 
 /**
+ * Validates a command and creates its events.
+ *
  * @example
  * ```ts
  * import { decide } from "./decide.ts";
- * const situation = { author: "ann", seq: 1, name: "ann", seen: {}, latestMs: 5, nowMs: 3, wallMs: 3 };
- * const decision = decide({ kind: "say", text: "hello" }, situation);
+ * const state = { author: "ann", seq: 1, name: "ann", seen: {}, latestMs: 5, nowMs: 3, wallMs: 3 };
+ * const decision = decide({ kind: "say", text: "hello" }, state);
  * console.log(decision.kind === "accepted" && decision.events[0]?.orderMs); // 6
  * ```
  */
-export function decide(command: Command, situation: Situation): Decision {
-  const { author, seq, name, seen, latestMs, nowMs, wallMs } = situation;
-  const told = {
+export function decide(command: Command, state: AuthorState): Decision {
+  const { author, seq, name, seen, latestMs, nowMs, wallMs } = state;
+  const header = {
     author,
     seq: seq + 1,
     seen,
@@ -53,25 +54,25 @@ export function decide(command: Command, situation: Situation): Decision {
     signature: "",
   };
   if (command.kind === "join") {
-    const refusal = refusalOfName(command.name);
-    if (name !== undefined) return refused(`you have joined already, as ${name}`);
-    return refusal ? refused(refusal) : accepted({ kind: "joined", ...told, name: command.name });
+    const error = validateName(command.name);
+    if (name !== undefined) return refuse(`already joined as ${name}`);
+    return error ? refuse(error) : accept({ kind: "joined", ...header, name: command.name });
   }
-  if (name === undefined) return refused("join first");
+  if (name === undefined) return refuse("join the chat first");
   if (command.kind === "rename") {
-    const refusal = refusalOfName(command.name);
-    if (command.name === name) return refused(`your name is ${name} already`);
-    return refusal ? refused(refusal) : accepted({ kind: "named", ...told, name: command.name });
+    const error = validateName(command.name);
+    if (command.name === name) return refuse(`your name is already ${name}`);
+    return error ? refuse(error) : accept({ kind: "named", ...header, name: command.name });
   }
-  if (command.kind === "leave") return accepted({ kind: "left", ...told });
-  const refusal = refusalOf(command.text);
-  return refusal ? refused(refusal) : accepted({ kind: "message", ...told, text: command.text });
+  if (command.kind === "leave") return accept({ kind: "left", ...header });
+  const error = validateText(command.text);
+  return error ? refuse(error) : accept({ kind: "message", ...header, text: command.text });
 }
 
-function accepted(event: ChatEvent): Decision {
+function accept(event: ChatEvent): Decision {
   return { kind: "accepted", events: [event] };
 }
 
-function refused(reason: string): Decision {
+function refuse(reason: string): Decision {
   return { kind: "refused", reason };
 }

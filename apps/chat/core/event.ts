@@ -1,66 +1,70 @@
 /**
- * What happens in a chat. Events are plain JSON and never change; all else is worked out from them.
+ * Chat events: immutable JSON values from which all other chat state is derived.
  *
  * @module
  */
 import { isObject } from "../../../robots/engine/json.ts";
 
-/** By author, the number of an event. */
+/** Maps each author to a sequence number. */
 export type Heads = Readonly<Record<string, number>>;
 
 /**
- * No time of an event is later: 14 March 2255. A program that says so is wrong or hostile, and those who follow it would
- * leave the numbers that are exact.
+ * Latest valid timestamp (14 March 2255). The bound stops a faulty or malicious peer from pushing
+ * clocks out of the safe integer range.
  */
 export const TIME_MS_MAX = 9e12;
 
-/** What all events have. */
-type Told = {
+/** Fields common to all events. */
+type EventHeader = {
   /**
-   * One life of a participant: {@linkcode generationName} of the public key (Ed25519, base64url) and the number of the life.
-   * So a participant that returns without its memory uses no number twice; `nodeOf` gives the participant.
+   * The {@linkcode generationName} of the participant's public key (Ed25519, base64url) and
+   * generation. Including the generation prevents reuse of sequence numbers after a restart.
+   * `nodeOf` extracts the key.
    */
   readonly author: string;
-  /** From 1, without a gap. */
+  /** Consecutive sequence number, starting at 1. */
   readonly seq: number;
   /**
-   * What the author had seen: the last event of each other author, without those that follow from another one of
-   * these, or from the author's own event before.
+   * Causal dependencies: the latest event seen from each other author, omitting those implied by
+   * another dependency or by the author's previous event.
    */
   readonly seen: Heads;
   /**
-   * Hybrid logical clock, whole milliseconds since the Unix epoch: by the clock of the mesh, and later than all that
-   * the author had seen. Events are ordered by it, then by author.
+   * Hybrid logical clock in integer milliseconds since the Unix epoch: the mesh time, advanced past
+   * every event the author had seen. Events are ordered by this field, then by author.
    */
   readonly orderMs: number;
-  /** What the author's clock showed, whole milliseconds since the Unix epoch. It decides nothing. */
+  /**
+   * The author's wall clock in integer milliseconds since the Unix epoch. Used only for display.
+   */
   readonly wallMs: number;
-  /** Ed25519 of {@linkcode signedText}, base64url; empty where nobody signs. */
+  /** Ed25519 signature of {@linkcode signedText} in base64url; empty if signing is disabled. */
   readonly signature: string;
 };
 
-export type Joined = Told & { readonly kind: "joined"; readonly name: string };
-/** A participant has taken another name. */
-export type Named = Told & { readonly kind: "named"; readonly name: string };
-export type Left = Told & { readonly kind: "left" };
-export type Message = Told & { readonly kind: "message"; readonly text: string };
+export type Joined = EventHeader & { readonly kind: "joined"; readonly name: string };
+/** A participant changed its display name. */
+export type Named = EventHeader & { readonly kind: "named"; readonly name: string };
+export type Left = EventHeader & { readonly kind: "left" };
+export type Message = EventHeader & { readonly kind: "message"; readonly text: string };
 
 export type ChatEvent = Joined | Named | Left | Message;
 
-/** What stands for an event wherever it is kept: the same for each copy. */
+/** Returns the unique key of an event. */
 export function eventKey({ author, seq }: Pick<ChatEvent, "author" | "seq">): string {
   return `${author}/${seq}`;
 }
 
 /**
- * When it was written, for people: milliseconds since the Unix epoch. After an event from a clock that is ahead,
- * {@linkcode ChatEvent.orderMs} of all others is ahead, too; and `wallMs` is where the author's own clock is.
+ * Returns the send time to display, in milliseconds since the Unix epoch. It uses the earlier
+ * timestamp, because any participant's fast clock inflates {@linkcode ChatEvent.orderMs} and the
+ * author's inflates `wallMs`.
  */
-export function shownMsOf({ orderMs, wallMs }: ChatEvent): number {
+export function displayTimeMs({ orderMs, wallMs }: ChatEvent): number {
   return Math.min(orderMs, wallMs);
 }
 
-/** What its author vouches for: all of an event but the signature. */
+/** Returns the canonical string to sign, which covers every field except the signature. */
 export function signedText(event: ChatEvent): string {
   const { kind, author, seq, seen, orderMs, wallMs } = event;
   const content = "text" in event ? event.text : "name" in event ? event.name : "";
@@ -68,29 +72,32 @@ export function signedText(event: ChatEvent): string {
   return JSON.stringify([kind, author, seq, heads, orderMs, wallMs, content]);
 }
 
-/** Takes a value from elsewhere as an event; `undefined` when it is none. */
+/** Validates an untrusted value. Returns `undefined` if it is not an event. */
 export function readEvent(value: unknown): ChatEvent | undefined {
   if (!isObject(value)) return undefined;
   const { kind, author, seq, seen, orderMs, wallMs, signature, name, text } = value;
   if (typeof author !== "string" || author === "" || typeof signature !== "string")
     return undefined;
-  if (!isWhole(seq) || seq === 0 || !isTime(orderMs) || !isTime(wallMs)) return undefined;
+  if (!isNonNegativeInteger(seq) || seq === 0 || !isTime(orderMs) || !isTime(wallMs))
+    return undefined;
   if (!isHeads(seen)) return undefined;
-  const told = { author, seq, seen, orderMs, wallMs, signature };
+  const header = { author, seq, seen, orderMs, wallMs, signature };
   if ((kind === "joined" || kind === "named") && typeof name === "string")
-    return { kind, ...told, name };
-  if (kind === "message" && typeof text === "string") return { kind, ...told, text };
-  return kind === "left" ? { kind, ...told } : undefined;
+    return { kind, ...header, name };
+  if (kind === "message" && typeof text === "string") return { kind, ...header, text };
+  return kind === "left" ? { kind, ...header } : undefined;
 }
 
 function isHeads(value: unknown): value is Heads {
-  return isObject(value) && Object.values(value).every((seq) => isWhole(seq) && seq > 0);
+  return (
+    isObject(value) && Object.values(value).every((seq) => isNonNegativeInteger(seq) && seq > 0)
+  );
 }
 
 function isTime(value: unknown): value is number {
-  return isWhole(value) && value <= TIME_MS_MAX;
+  return isNonNegativeInteger(value) && value <= TIME_MS_MAX;
 }
 
-function isWhole(value: unknown): value is number {
+function isNonNegativeInteger(value: unknown): value is number {
   return Number.isSafeInteger(value) && (value as number) >= 0;
 }

@@ -1,9 +1,9 @@
 /**
- * What participants tell each other with the probes of their mesh: which events they have. So each learns what it
- * lacks, and what the others do.
+ * Holdings summarize which events a participant has. They are piggybacked on mesh probes, so that
+ * each participant can detect its own gaps and those of its peers.
  *
  * ```text
- * holdings   for each author: hash of its name, number up to which all is there, how much higher the last one is
+ * per author: name hash, upTo, last - upTo
  * ```
  *
  * @module
@@ -14,28 +14,28 @@ import { type Authors, type Gap, lastOf } from "./authors.ts";
 import { compareEvents } from "./causal_timeline.ts";
 
 export interface Holding {
-  /** All events up to this number are there. */
+  /** All events up to this sequence number have been received. */
   readonly upTo: number;
-  /** The highest number that is there. */
+  /** Highest sequence number received. */
   readonly last: number;
 }
 
-/** By {@linkcode authorHash}. */
+/** Keyed by {@linkcode authorHash}. */
 export type Holdings = ReadonlyMap<number, Holding>;
 
-/** They fit into the datagram of a probe. Who has been silent for longest is left out. */
+/** Number of authors that fit in a probe datagram. The least recently active ones are omitted. */
 const AUTHORS_MAX = 32;
 
-/** Names of authors are long, and those who hear of them know most of them. */
+/** Hashes an author name to save space. Receivers usually know the full name already. */
 export function authorHash(author: string): number {
   return hash32(author);
 }
 
 export function encodeHoldings(authors: Authors): Uint8Array {
   const writer = new ByteWriter();
-  const there = [...authors].filter(([, { events }]) => events.length > 0);
-  there.sort(([, a], [, b]) => compareEvents(b.events.at(-1)!, a.events.at(-1)!));
-  for (const [name, { events }] of there.slice(0, AUTHORS_MAX)) {
+  const active = [...authors].filter(([, { events }]) => events.length > 0);
+  active.sort(([, a], [, b]) => compareEvents(b.events.at(-1)!, a.events.at(-1)!));
+  for (const [name, { events }] of active.slice(0, AUTHORS_MAX)) {
     const upTo = prefixOf(events);
     writer
       .fixed(authorHash(name))
@@ -45,11 +45,11 @@ export function encodeHoldings(authors: Authors): Uint8Array {
   return writer.finish();
 }
 
-/** Nothing for anything else. */
+/** Decodes holdings. Returns an empty map for malformed input. */
 export function decodeHoldings(bytes: Uint8Array): Holdings {
   const reader = new ByteReader(bytes);
   const holdings = new Map<number, Holding>();
-  while (reader.left > 0) {
+  while (reader.remaining > 0) {
     const [author, upTo, more] = [reader.fixed() | 0, reader.number(), reader.number()];
     holdings.set(author, { upTo, last: upTo + more });
   }
@@ -57,21 +57,21 @@ export function decodeHoldings(bytes: Uint8Array): Holdings {
 }
 
 /**
- * What of these events is not there: all behind the first gap, some of which may have come already.
+ * Returns the local events that a peer may be missing: everything from its first gap onward.
  *
- * @param authors What is here.
+ * @param authors The local events.
  */
-export function lackedIn(holdings: Holdings, authors: Authors): Gap[] {
+export function missingFrom(holdings: Holdings, authors: Authors): Gap[] {
   return [...authors].flatMap(([author, known]) => {
     const holding = holdings.get(authorHash(author));
     const last = lastOf(known);
-    // Who names so many may have left this one out.
+    // A full summary may have omitted this author, so assume that nothing is missing.
     const upTo = holding?.upTo ?? (holdings.size < AUTHORS_MAX ? 0 : last);
     return last > upTo ? [{ author, from: upTo + 1, to: last }] : [];
   });
 }
 
-/** How many events there are before the first gap. */
+/** Returns the number of events before the first gap. */
 function prefixOf(events: readonly { readonly seq: number }[]): number {
   if (events.at(-1)?.seq === events.length) return events.length;
   return events.findIndex(({ seq }, i) => seq !== i + 1);

@@ -1,6 +1,6 @@
 /**
- * Who a participant is: a key pair. Its public key is its id, and it signs what it says, so nobody can speak for
- * somebody else.
+ * A participant's key pair. The public key is the participant's id, and events are signed to
+ * prevent impersonation.
  *
  * @module
  */
@@ -12,12 +12,12 @@ import {
   sign,
   verify,
 } from "node:crypto";
-import { nodeOf } from "../../../robots/crdt/lives.ts";
+import { nodeOf } from "../../../robots/crdt/generations.ts";
 import { isRobotId } from "../../../robots/engine/ids.ts";
 import { type ChatEvent, signedText } from "./event.ts";
 
 export class Identity {
-  /** The public key (Ed25519, base64url). It can name a member of a mesh. */
+  /** The public key (Ed25519, base64url), which is also a valid mesh node id. */
   readonly id: string;
   readonly #key: KeyObject;
 
@@ -28,19 +28,16 @@ export class Identity {
 
   static create(): Identity {
     const identity = new Identity(generateKeyPairSync("ed25519").privateKey);
-    // One in 64 keys begins with "-", as no name does.
+    // Retry for the one key in 64 that starts with "-", which is not a valid id.
     return isRobotId(identity.id) ? identity : Identity.create();
   }
 
-  /**
-   * @param pem As {@linkcode pem} gave it.
-   * @throws Error for anything else.
-   */
+  /** Restores an identity from its {@linkcode pem}. @throws Error if the key is invalid. */
   static from(pem: string): Identity {
     return new Identity(createPrivateKey(pem));
   }
 
-  /** The private key, to be kept by its owner alone. */
+  /** The private key in PKCS #8 PEM format. Keep it secret. */
   get pem(): string {
     return this.#key.export({ format: "pem", type: "pkcs8" });
   }
@@ -51,15 +48,15 @@ export class Identity {
   }
 }
 
-/** Whether an event is from its author, and as it was written. */
-export function isGenuine(event: ChatEvent): boolean {
+/** Verifies an event's signature against its author's public key. */
+export function verifyEvent(event: ChatEvent): boolean {
   try {
     const x = nodeOf(event.author);
     const key = createPublicKey({ key: { kty: "OKP", crv: "Ed25519", x }, format: "jwk" });
     const signature = Buffer.from(event.signature, "base64url");
     return verify(null, Buffer.from(signedText(event)), key, signature);
   } catch {
-    // What its author is called is no key.
+    // The author name is not a valid public key.
     return false;
   }
 }

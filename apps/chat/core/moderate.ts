@@ -1,21 +1,21 @@
 /**
- * What becomes of a command before anybody hears of it. Nothing is ever changed afterwards.
+ * Moderates commands before they are published, since events cannot be changed afterward.
  *
  * @module
  */
 import type { Command, Decision } from "./decide.ts";
 import type { Moderator } from "./moderation/moderator.ts";
 
-/** The command as it may be carried out, or why it may not. */
+/** Returns the command, censored if necessary, or a rejection. */
 export function moderate(
   command: Command,
-  moderator: Pick<Moderator, "judge">,
+  moderator: Pick<Moderator, "check">,
 ): Command | (Decision & { readonly kind: "refused" }) {
   if (command.kind === "leave") return command;
-  const judgement = moderator.judge("text" in command ? command.text : command.name);
-  if (judgement.kind === "rejected") return { kind: "refused", reason: judgement.reason };
-  if (judgement.kind === "pass") return command;
+  const verdict = moderator.check("text" in command ? command.text : command.name);
+  if (verdict.kind === "rejected") return { kind: "refused", reason: verdict.reason };
+  if (verdict.kind === "pass") return command;
   return command.kind === "say"
-    ? { kind: "say", text: judgement.text }
-    : { kind: "refused", reason: "cannot take this name because it is an insult" };
+    ? { kind: "say", text: verdict.text }
+    : { kind: "refused", reason: "name must not contain profanity" };
 }

@@ -1,26 +1,26 @@
 /**
- * Who takes part, and how they are called: a name belongs to who took it first.
+ * Projection of participants and their display names. A name belongs to its first claimant.
  *
  * @module
  */
-import { nodeOf } from "../../../robots/crdt/lives.ts";
+import { nodeOf } from "../../../robots/crdt/generations.ts";
 import { compareEvents, insert } from "./causal_timeline.ts";
 import type { ChatEvent, Joined, Named } from "./event.ts";
 import type { Projection } from "./projection.ts";
 import { skeletonOf } from "./text_rules.ts";
 
 export interface Participant {
-  /** Events that gave it a name, in causal order. */
+  /** Join and rename events, in causal order. */
   readonly names: (Joined | Named)[];
-  /** The last one, in causal order. */
+  /** The participant's latest event in causal order. */
   last: ChatEvent;
 }
 
-/** By public key. */
+/** Keyed by public key. */
 export type Participants = Map<string, Participant>;
 
 export const participants: Projection<Participants> = {
-  begin: () => new Map(),
+  create: () => new Map(),
   add(all, event) {
     const id = nodeOf(event.author);
     const known = all.get(id) ?? { names: [], last: event };
@@ -31,19 +31,19 @@ export const participants: Projection<Participants> = {
   copy: (all) => new Map([...all].map(([id, each]) => [id, { ...each, names: [...each.names] }])),
 };
 
-/** Characters of the key behind a name that somebody else had first. */
+/** Number of public key characters appended to a name that is already taken. */
 const SUFFIX_CHARACTERS = 4;
 
-/** How each participant is shown. */
-export function labelsOf(all: Participants, labelOf = labeller(all)): Map<string, string> {
+/** Returns the display label of each participant. */
+export function labelsOf(all: Participants, labelOf = createLabeler(all)): Map<string, string> {
   return new Map([...all].map(([id, { names }]) => [id, labelOf(id, names.at(-1)?.name)]));
 }
 
 /**
- * How a participant is shown under one of its names. Who took a name first keeps it, also under another name: else
- * somebody could wait for it, and be taken for the first one.
+ * Returns a function that labels a participant under a given name. Names stay reserved after a
+ * rename, to prevent impersonation of the previous owner.
  */
-export function labeller(all: Participants): (id: string, name: string | undefined) => string {
+export function createLabeler(all: Participants): (id: string, name: string | undefined) => string {
   const owners = new Map<string, { readonly id: string; readonly taken: ChatEvent }>();
   for (const [id, { names }] of all) {
     for (const taken of names) {

@@ -1,40 +1,40 @@
 /**
- * Projections: state that is worked out from events. It can be had as it was after any of them: from the last
- * snapshot before, and the events since.
+ * A projection is state derived from events. Past states are reconstructed by replaying events from
+ * the nearest snapshot.
  *
  * @module
  */
 import type { ChatEvent } from "./event.ts";
 
 export interface Projection<State> {
-  readonly begin: () => State;
-  /** Takes an event into `state`. What comes of all events must not depend on their order. */
+  readonly create: () => State;
+  /** Applies an event to `state`. The final state must not depend on event order. */
   readonly add: (state: State, event: ChatEvent) => void;
-  /** Later additions to one must not show in the other. */
+  /** Returns a copy that is unaffected by later calls to `add` on the original, and vice versa. */
   readonly copy: (state: State) => State;
 }
 
-/** Between two snapshots: so many events are taken in again within some milliseconds. */
+/** Number of events between snapshots. Replaying this many takes a few milliseconds. */
 const SNAPSHOT_EVENTS = 5000;
 
 export class Projected<State> {
   readonly #projection: Projection<State>;
   readonly #events: readonly ChatEvent[];
-  /** The first one is that of no events. */
+  /** The first snapshot is the empty state. */
   readonly #snapshots: State[];
   readonly #state: State;
   #count = 0;
 
-  /** @param events Grows at its end; {@linkcode advance} takes in what is new. */
+  /** @param events Append-only array. Call {@linkcode advance} to apply new events. */
   constructor(projection: Projection<State>, events: readonly ChatEvent[]) {
     this.#projection = projection;
     this.#events = events;
-    this.#state = projection.begin();
-    this.#snapshots = [projection.begin()];
+    this.#state = projection.create();
+    this.#snapshots = [projection.create()];
     this.advance();
   }
 
-  /** Must not be changed. */
+  /** Current state. Callers must not modify it. */
   get state(): State {
     return this.#state;
   }
@@ -48,7 +48,7 @@ export class Projected<State> {
     }
   }
 
-  /** The state after the first `count` events. */
+  /** Returns the state after the first `count` events. */
   at(count: number): State {
     const { add, copy } = this.#projection;
     const number = Math.min(Math.floor(count / SNAPSHOT_EVENTS), this.#snapshots.length - 1);

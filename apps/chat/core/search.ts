@@ -1,14 +1,14 @@
 /**
- * Finds what was said, whatever its case and accents.
+ * Case- and accent-insensitive search of chat events.
  *
  * @module
  */
 import type { ChatEvent } from "./event.ts";
-import { seenAs } from "./look_alikes.ts";
+import { foldText } from "./confusables.ts";
 
-/** Whether `text` is a part of a message or a name. */
+/** Returns a predicate that matches events whose message or name contains `text`. */
 export function searchFor(text: string): (event: ChatEvent) => boolean {
-  const wanted = seenAs(text);
+  const query = foldText(text);
   return (event) =>
-    event.kind !== "left" && seenAs("text" in event ? event.text : event.name).includes(wanted);
+    event.kind !== "left" && foldText("text" in event ? event.text : event.name).includes(query);
 }

@@ -1,43 +1,45 @@
 /**
- * The events of a chat as a mesh shares them.
+ * Chat event log replicated through a mesh map.
  *
  * @module
  */
 import type { MeshMap } from "../../../robots/mesh/collections.ts";
 import { type ChatEvent, eventKey, readEvent } from "./event.ts";
-import { refusalOf, refusalOfName } from "./text_rules.ts";
+import { validateText, validateName } from "./text_rules.ts";
 
-/** By its key each event is there once, also when it returns from somebody's disk. */
+/** Keyed by `eventKey`, so that events republished from disk are deduplicated. */
 type Events = Pick<MeshMap<ChatEvent>, "entries" | "has" | "onChange" | "set">;
 
 export class SharedLog {
   readonly #events: Events;
-  readonly #isGenuine: (event: ChatEvent) => boolean;
+  readonly #verify: (event: ChatEvent) => boolean;
   readonly #known = new Set<string>();
   #listener: (event: ChatEvent) => void = () => {};
 
-  /** @param isGenuine Whether it is from its author. Others are ignored. */
-  constructor(events: Events, isGenuine: (event: ChatEvent) => boolean) {
+  /** @param verify Checks an event's signature. Events that fail are ignored. */
+  constructor(events: Events, verify: (event: ChatEvent) => boolean) {
     this.#events = events;
-    this.#isGenuine = isGenuine;
+    this.#verify = verify;
   }
 
-  /** Calls `listener` once with each event that is here, and that comes. */
-  follow(listener: (event: ChatEvent) => void): void {
+  /** Calls `listener` once for each existing and future event. */
+  subscribe(listener: (event: ChatEvent) => void): void {
     this.#listener = listener;
     this.#events.onChange(({ key, value }) => this.#read(key, value));
     for (const [key, value] of this.#events.entries()) this.#read(key, value);
   }
 
-  /** Shares an event of this participant, or one that it has kept. */
+  /** Publishes a local or stored event. */
   append(event: ChatEvent): void {
-    this.recall(event);
+    this.deliver(event);
     const key = eventKey(event);
     if (!this.#events.has(key)) this.#events.set(key, event);
   }
 
-  /** Takes an event from this participant's own disk, which needs no proof. */
-  recall(event: ChatEvent): void {
+  /**
+   * Delivers a trusted event, such as one from the local disk, without verifying or publishing it.
+   */
+  deliver(event: ChatEvent): void {
     const key = eventKey(event);
     if (this.#known.has(key)) return;
     this.#known.add(key);
@@ -45,17 +47,17 @@ export class SharedLog {
   }
 
   #read(key: string, value: unknown): void {
-    // To prove an event is slow.
+    // Skip known events, because signature verification is slow.
     if (this.#known.has(key)) return;
     const event = readEvent(value);
-    if (event === undefined || eventKey(event) !== key || !followsRules(event)) return;
-    if (this.#isGenuine(event)) this.recall(event);
+    if (event === undefined || eventKey(event) !== key || !hasValidText(event)) return;
+    if (this.#verify(event)) this.deliver(event);
   }
 }
 
-/** Its author may have a program that refuses nothing. */
-function followsRules(event: ChatEvent): boolean {
+/** Validates text on receipt, since the author's client may have skipped validation. */
+function hasValidText(event: ChatEvent): boolean {
   if (event.kind === "left") return true;
-  const refusal = "text" in event ? refusalOf(event.text) : refusalOfName(event.name);
-  return refusal === undefined;
+  const error = "text" in event ? validateText(event.text) : validateName(event.name);
+  return error === undefined;
 }

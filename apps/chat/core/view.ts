@@ -1,28 +1,31 @@
 /**
- * What one participant sees of a chat, as plain JSON: for terminals, pages and tests.
+ * One participant's view of a chat as plain JSON, used by the terminal, the page and tests.
  *
  * @module
  */
-import { nodeOf } from "../../../robots/crdt/lives.ts";
-import { countIn, type Gap } from "./authors.ts";
-import { compareEvents, placeOf } from "./causal_timeline.ts";
+import { nodeOf } from "../../../robots/crdt/generations.ts";
+import { countMissing, type Gap } from "./authors.ts";
+import { compareEvents, lowerBound } from "./causal_timeline.ts";
 import { type Conversation, UNKNOWN_AUTHOR } from "./conversation.ts";
 import type { ChatEvent, Named } from "./event.ts";
-import { labeller, labelsOf, type Participants } from "./participants.ts";
+import { createLabeler, labelsOf, type Participants } from "./participants.ts";
 
-/** `causal`: the same for all; `arrival`: as events came here; `author`: one after the other. */
+/**
+ * Row order: `causal` is the same on every node, `arrival` is local receipt order, and `author`
+ * groups by author.
+ */
 export type Order = "causal" | "arrival" | "author";
 
 export const ORDERS: readonly Order[] = ["causal", "arrival", "author"];
 
-/** Something that was said or has happened, or events that are missing there. */
+/** A timeline row: an event or a range of missing events. */
 export type Row =
   | {
       readonly kind: "event";
-      /** Of its author now; where it takes another name, before that. */
+      /** The author's current label, or the previous label for a rename event. */
       readonly label: string;
       readonly event: ChatEvent;
-      /** Whether nothing is expected to come before it any more. */
+      /** Whether no earlier event is expected to arrive. */
       readonly isStable: boolean;
     }
   | { readonly kind: "gap"; readonly label: string; readonly gap: Gap };
@@ -31,30 +34,34 @@ export interface Presence {
   /** The public key. */
   readonly id: string;
   readonly label: string;
-  /** `away`: it has left; `silent`: it has not, and nobody hears it. */
-  readonly status: "here" | "away" | "silent";
-  /** What is here and not there, for all that is known; absent: it has not said what it has. */
-  readonly lacks?: readonly Gap[];
+  /**
+   * `away` means the participant left; `unreachable` means it stopped responding without leaving.
+   */
+  readonly status: "online" | "away" | "unreachable";
+  /**
+   * Local events that the participant is known to be missing; absent until it reports its holdings.
+   */
+  readonly missing?: readonly Gap[];
 }
 
 export interface ChatView {
   readonly rows: readonly Row[];
   readonly participants: readonly Presence[];
-  /** Events that are missing here. */
+  /** Number of events missing locally. */
   readonly missing: number;
-  /** Whether nothing is missing, and nothing new has come within the quiet period. */
+  /** Whether there are no gaps and no event arrived within the quiet period. */
   readonly isStable: boolean;
 }
 
 export interface ViewOptions {
   readonly order?: Order;
-  /** Shows the chat as it was when so many events had arrived. @default all */
+  /** Shows the chat as it was after this many events had arrived. @default all */
   readonly until?: number;
-  /** Rows that are needed, from the end; there may be more. @default all */
+  /** Number of trailing rows needed. More may be returned. @default all */
   readonly last?: number;
-  /** {@linkcode Conversation.receive} */
+  /** Monotonic time, from the same clock as in {@linkcode Conversation.receive}. */
   readonly nowMs: number;
-  /** Whether a participant is heard. */
+  /** Returns whether a participant is reachable. */
   readonly isAlive: (id: string) => boolean;
 }
 
@@ -65,44 +72,50 @@ export function viewOf(conversation: Conversation, options: ViewOptions): ChatVi
   const { timeline, authors, participants } = isPast ? conversation.at(count) : conversation.now;
   const gaps = conversation.gaps;
   const stableCount = conversation.stableCount(nowMs);
-  const labelled = labeller(participants);
-  const labels = labelsOf(participants, labelled);
-  const labelOf = (author: string): string => labels.get(nodeOf(author)) ?? "somebody";
+  const labeler = createLabeler(participants);
+  const labels = labelsOf(participants, labeler);
+  const labelOf = (author: string): string => labels.get(nodeOf(author)) ?? "unknown";
   const events =
     order === "causal"
       ? timeline
       : order === "arrival"
         ? conversation.events.slice(0, count)
         : [...authors.values()].flatMap((author) => author.events);
-  // Where a gap belongs only the whole says.
-  const shown = gaps.length > 0 ? events : events.slice(Math.max(0, events.length - last));
-  const rows = shown.map((event) => ({
+  // Positioning gaps requires the full timeline.
+  const visible = gaps.length > 0 ? events : events.slice(Math.max(0, events.length - last));
+  const rows = visible.map((event) => ({
     kind: "event" as const,
     label:
       event.kind === "named"
-        ? labelled(nodeOf(event.author), nameBefore(event, participants))
+        ? labeler(nodeOf(event.author), nameBefore(event, participants))
         : labelOf(event.author),
     event,
-    isStable: placeOf(conversation.now.timeline, event, compareEvents) < stableCount,
+    isStable: lowerBound(conversation.now.timeline, event, compareEvents) < stableCount,
   }));
   return {
     rows: isPast ? rows : withGaps(rows, gaps, labelOf),
     participants: [...participants].map(([id, participant]) => {
-      const status = participant.last.kind === "left" ? "away" : isAlive(id) ? "here" : "silent";
-      const lacks = conversation.lackedBy(id, status === "silent");
-      return { id, label: labels.get(id)!, status, ...(lacks !== undefined && { lacks }) };
+      const status =
+        participant.last.kind === "left" ? "away" : isAlive(id) ? "online" : "unreachable";
+      const missing = conversation.missingAt(id, status === "unreachable");
+      return {
+        id,
+        label: labels.get(id)!,
+        status,
+        ...(missing !== undefined && { missing }),
+      };
     }),
-    missing: countIn(gaps),
+    missing: countMissing(gaps),
     isStable: stableCount === conversation.events.length && gaps.length === 0,
   };
 }
 
 function nameBefore(event: Named, participants: Participants): string | undefined {
   const { names } = participants.get(nodeOf(event.author))!;
-  return names[placeOf(names, event, compareEvents) - 1]?.name;
+  return names[lowerBound(names, event, compareEvents) - 1]?.name;
 }
 
-/** Puts each gap before the first event that follows what is missing. */
+/** Inserts each gap before the first event that depends on it. */
 function withGaps(
   rows: readonly (Row & { readonly kind: "event" })[],
   gaps: readonly Gap[],
@@ -111,7 +124,7 @@ function withGaps(
   let rest = gaps;
   const all: Row[] = [];
   const put = (gap: Gap): void => {
-    const label = gap.author.startsWith(UNKNOWN_AUTHOR) ? "somebody" : labelOf(gap.author);
+    const label = gap.author.startsWith(UNKNOWN_AUTHOR) ? "unknown" : labelOf(gap.author);
     all.push({ kind: "gap", label, gap });
   };
   for (const row of rows) {

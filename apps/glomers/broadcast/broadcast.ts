@@ -1,38 +1,37 @@
 /**
- * Broadcast along the topology that the clients suggest (challenges 3a to 3c): a node sends new
- * elements to its neighbors, and repeats them with growing pauses until they are confirmed. So
- * lossy links and partitions only cause delays, and duplicates have no effect.
+ * Broadcast over the client-supplied topology (challenges 3a to 3c). A node sends new elements to
+ * its neighbors and retransmits them with backoff until they are acknowledged, so loss and
+ * partitions only cause delays. Duplicates are ignored.
  *
- * A node that starts asks its neighbors for all elements, because it may have been killed and have
- * missed some. Clients send the topology only once; without it all nodes are neighbors.
+ * On startup a node requests all elements from its neighbors, in case it missed some while it was
+ * down. Clients send the topology only once, so a restarted node treats all peers as neighbors.
  *
- * **What a kill costs.** Nothing: elements are written to the disk before they are sent or shown,
- * and the next incarnation begins with them. Without a disk (node.disk) a killed node loses what
- * none of its neighbors has received: nothing, on links without loss or cuts, unless elements wait
- * for a batch (`--batch-ms`).
+ * **Durability.** Elements are persisted before they are sent or read. Without a persistent
+ * `node.disk`, a kill loses the elements that no neighbor has received. On reliable links that
+ * happens only with `--batch-ms`.
  *
- * It does not aim for few messages; see hub.ts for that.
+ * See hub.ts for a variant that minimizes messages.
  *
  * @module
  */
 import type { Fields } from "../../../robots/node/message.ts";
 import type { Cancel, Node } from "../../../robots/node/node.ts";
 import { Elements } from "./elements.ts";
-import { Neighbor } from "./neighbour.ts";
-import { optionsOf, wholeNumber } from "../../../robots/node/options.ts";
+import { Neighbor } from "./neighbor.ts";
+import { parseOptions, integerOption } from "../../../robots/node/options.ts";
 
 const OPTIONS = {
-  "batch-ms": wholeNumber(0, 0, 10_000, "how long news wait for company, 0 not at all"),
+  "batch-ms": integerOption(0, 0, 10_000, "batching delay; 0 sends immediately"),
 };
 
-/** How often a node looks whether a confirmation is late. */
-const LOOK_MS = 100;
+/** Interval between retransmission checks. */
+const TICK_MS = 100;
 
-/** A node that has received no topology for this long has been restarted. */
-const TOPOLOGY_MS_MAX = 1000;
+/** A node that receives no topology within this time assumes that it was restarted. */
+const TOPOLOGY_TIMEOUT_MS = 1000;
 
 export default (node: Node): void => {
-  const { "batch-ms": batchMs } = optionsOf(node.args, OPTIONS);
+  const { "batch-ms": batchMs } = parseOptions(node.args, OPTIONS);
   const elements = new Elements(node.disk);
   const neighbors = new Map<string, Neighbor>();
   let timer: Cancel | undefined;
@@ -41,31 +40,31 @@ export default (node: Node): void => {
   const send = (): void => {
     timer = undefined;
     for (const [name, neighbor] of neighbors) {
-      const news = neighbor.due(node.now());
-      if (news.length > 0) node.send(name, { type: "tell", news });
+      const values = neighbor.due(node.now());
+      if (values.length > 0) node.send(name, { type: "tell", news: values });
     }
   };
 
-  const learn = (news: readonly unknown[], from?: string): void => {
-    const fresh = elements.add(news);
+  const addElements = (values: readonly unknown[], from?: string): void => {
+    const fresh = elements.add(values);
     if (fresh.length === 0) return;
     elements.save();
-    for (const [name, neighbor] of neighbors) if (name !== from) neighbor.owe(fresh);
+    for (const [name, neighbor] of neighbors) if (name !== from) neighbor.enqueue(fresh);
     if (batchMs === 0) send();
     else timer ??= node.after(batchMs, send);
   };
 
-  const meet = (names: readonly string[]): void => {
+  const addNeighbors = (names: readonly string[]): void => {
     for (const name of names) {
       if (neighbors.has(name) || name === node.id) continue;
       const neighbor = new Neighbor();
-      neighbor.owe(elements.list);
+      neighbor.enqueue(elements.list);
       neighbors.set(name, neighbor);
     }
   };
 
   node.on("topology", ({ body: { topology } }) => {
-    meet(neighborsIn(topology, node));
+    addNeighbors(neighborsIn(topology, node));
     hasTopology = true;
     return { type: "topology_ok" };
   });
@@ -73,52 +72,55 @@ export default (node: Node): void => {
   node.on<{ message?: unknown }>("broadcast", ({ body: { message } }) => {
     if (message === undefined)
       throw node.error("malformed-request", "broadcast must have a message");
-    learn([message]);
+    addElements([message]);
     return { type: "broadcast_ok" };
   });
 
   node.on("tell", ({ src, body }) => {
-    const news = newsIn(body, node);
-    // The sender has these elements.
-    neighbors.get(src)?.confirm(news);
-    learn(news, src);
-    node.send(src, { type: "confirm", news });
+    const values = parseElements(body, node);
+    // The sender already has these elements, so treat them as acknowledged.
+    neighbors.get(src)?.acknowledge(values);
+    addElements(values, src);
+    node.send(src, { type: "confirm", news: values });
   });
   node.on("confirm", ({ src, body }) => {
-    const news = newsIn(body, node);
-    neighbors.get(src)?.confirm(news);
+    const values = parseElements(body, node);
+    neighbors.get(src)?.acknowledge(values);
   });
   node.on("ask", ({ src }) => {
-    // It is new, or has forgotten everything; if it is no neighbour, it is one now.
-    meet([src]);
-    neighbors.get(src)?.owe(elements.list);
+    // The sender has just started and may be empty. Add it as a neighbor if necessary.
+    addNeighbors([src]);
+    neighbors.get(src)?.enqueue(elements.list);
     node.send(src, { type: "told" });
     send();
   });
-  node.on("told", ({ src }) => neighbors.get(src)?.answered());
+  node.on("told", ({ src }) => neighbors.get(src)?.acknowledgeSync());
 
-  node.after(TOPOLOGY_MS_MAX, () => {
-    if (!hasTopology) meet(node.peers);
+  node.after(TOPOLOGY_TIMEOUT_MS, () => {
+    if (!hasTopology) addNeighbors(node.peers);
   });
-  node.every(LOOK_MS, () => {
+  node.every(TICK_MS, () => {
     if (timer === undefined) send();
     for (const [name, neighbor] of neighbors)
-      if (neighbor.mustAsk(node.now())) node.send(name, { type: "ask" });
+      if (neighbor.shouldRequestSync(node.now())) node.send(name, { type: "ask" });
   });
 };
 
-/** The neighbors of a node in a topology. A node that it does not mention is a neighbor of all. */
+/** Returns a node's neighbors, or all peers if the topology does not list the node. */
 function neighborsIn(topology: unknown, node: Node): readonly string[] {
   if (typeof topology !== "object" || topology === null || Array.isArray(topology))
-    throw node.error("malformed-request", "topology must have a list of nodes for each node");
+    throw node.error("malformed-request", "topology must map each node to an array of node ids");
   if (!Object.hasOwn(topology, node.id)) return node.peers;
   const names = (topology as Readonly<Record<string, unknown>>)[node.id];
   if (!Array.isArray(names) || !names.every((name) => node.ids.includes(name)))
-    throw node.error("malformed-request", `topology must have a list of nodes for ${node.id}`);
+    throw node.error(
+      "malformed-request",
+      `topology entry for ${node.id} must be an array of known node ids`,
+    );
   return names;
 }
 
-function newsIn({ news }: Fields, node: Node): readonly unknown[] {
-  if (Array.isArray(news)) return news;
-  throw node.error("malformed-request", "news must be a list");
+function parseElements({ news: values }: Fields, node: Node): readonly unknown[] {
+  if (Array.isArray(values)) return values;
+  throw node.error("malformed-request", 'field "news" must be an array');
 }

@@ -1,6 +1,5 @@
 /**
- * The elements that a node of broadcast holds, each once, in order of arrival. They can be
- * reconciled with those of other nodes, and are kept on the disk.
+ * Persistent, reconcilable set of broadcast elements that preserves arrival order.
  *
  * @module
  */
@@ -11,19 +10,19 @@ import { DiskJournal } from "../../../robots/storage/disk_journal.ts";
 import { Reconcilable } from "../../../robots/reconcile/reconcilable.ts";
 import { EntryJournal } from "../../../robots/gossip/entry_journal.ts";
 
-/** Elements of any JSON: two that are written alike are one. */
+/** A set of JSON values, compared by their serialized form. */
 export class Elements {
   readonly #list: unknown[] = [];
-  readonly #set = new Listed((text) => void this.#list.push(parseJson(text)));
+  readonly #set = new ObservedSet((text) => void this.#list.push(parseJson(text)));
   readonly reconcilable = new Reconcilable(this.#set);
   readonly #journal: EntryJournal;
 
-  /** @param disk With what earlier lives of the node held. */
+  /** @param disk Storage from which earlier generations' elements are restored. */
   constructor(disk: Disk) {
     this.#journal = new EntryJournal(new DiskJournal(disk, "entries"), this.reconcilable);
   }
 
-  /** Each once, in the order in which they came. It grows; what stands there stays. */
+  /** Append-only list of the elements in arrival order. */
   get list(): readonly unknown[] {
     return this.#list;
   }
@@ -37,33 +36,33 @@ export class Elements {
   }
 
   /**
-   * Writes the elements to the disk. Must be called before new elements are sent or shown.
+   * Persists new elements. Call this before sending them to peers or clients.
    *
-   * @throws Error when the disk fails.
+   * @throws Error if the write fails.
    */
   save(): void {
     this.#journal.save();
   }
 
-  /** Equal for equal sets, and hardly ever for others. */
+  /** Order-independent hash of the set. */
   get digest(): string {
     const { digest, count } = this.reconcilable.index;
     return `${count}-${digest.high.toString(36)}-${digest.low.toString(36)}`;
   }
 }
 
-/** A set that reports every new text, from whatever source. */
-class Listed extends GSet {
-  readonly #added: (text: string) => void;
+/** A `GSet` that invokes a callback for each new element, whether local or merged. */
+class ObservedSet extends GSet {
+  readonly #onAdd: (text: string) => void;
 
-  constructor(added: (text: string) => void) {
+  constructor(onAdd: (text: string) => void) {
     super();
-    this.#added = added;
+    this.#onAdd = onAdd;
   }
 
   protected override put(text: string, present: true): void {
     const isNew = !this.has(text);
     super.put(text, present);
-    if (isNew) this.#added(text);
+    if (isNew) this.#onAdd(text);
   }
 }

@@ -1,18 +1,18 @@
 /**
- * Chooses the hub: the first node in the order of names that answers. There is no vote, because two
- * hubs cost messages but do no harm.
+ * Selects the hub: the first responsive node in id order. No election is needed, because multiple
+ * hubs only cost extra messages.
  *
  * @module
  */
 import { type Random, randomBelow } from "../../../robots/engine/random.ts";
 
-/** A hub that did not answer is not turned to for so long, milliseconds: a cut lasts, and so does a restart. */
-const SHUNNED_MS = 5000;
+/** How long to avoid an unresponsive hub, since partitions and restarts take time to resolve. */
+const COOLDOWN_MS = 5000;
 
 export class HubChoice {
   readonly #ids: readonly string[];
   readonly #self: string;
-  readonly #shunnedUntilMs = new Map<string, number>();
+  readonly #cooldownUntilMs = new Map<string, number>();
   #current: string;
   #failures = 0;
 
@@ -30,51 +30,52 @@ export class HubChoice {
     return this.#current === this.#self;
   }
 
-  /** Whether this node is the one that follows the hub: it looks after it. */
-  get isDeputy(): boolean {
-    return !this.isSelf && this.#after(this.#current) === this.#self;
+  /** Whether this node is the hub's successor, which is responsible for detecting hub failure. */
+  get isSuccessor(): boolean {
+    return !this.isSelf && this.#successorOf(this.#current) === this.#self;
   }
 
   /**
-   * The hub does not answer. First the one that follows it is turned to, so that all turn to the same;
-   * should that be on the far side of a cut, too, any other, as half of them may be.
+   * Abandons an unresponsive hub. The first failover picks its successor, so that all nodes agree.
+   * Later ones pick at random, since a partition may hide half of the nodes.
    */
-  giveUp(nowMs: number, random: Random): void {
-    this.#shunnedUntilMs.set(this.#current, nowMs + SHUNNED_MS);
+  failOver(nowMs: number, random: Random): void {
+    this.#cooldownUntilMs.set(this.#current, nowMs + COOLDOWN_MS);
     this.#failures += 1;
-    const next = this.#after(this.#current);
-    if (this.#failures === 1 && !this.#isShunned(next, nowMs)) this.#current = next;
+    const next = this.#successorOf(this.#current);
+    if (this.#failures === 1 && !this.#isCoolingDown(next, nowMs)) this.#current = next;
     else {
-      const others = this.#ids.filter((id) => id !== this.#self && !this.#isShunned(id, nowMs));
+      const others = this.#ids.filter((id) => id !== this.#self && !this.#isCoolingDown(id, nowMs));
       this.#current =
         others.length === 0 ? this.#self : others[randomBelow(random, others.length)]!;
     }
   }
 
-  /** The hub has acknowledged a message of this node. */
-  answered(): void {
+  /** Resets the failure count after the hub acknowledges a message. */
+  recordSuccess(): void {
     this.#failures = 0;
   }
 
   /**
-   * Another acts as hub, too.
+   * Handles another node acting as hub, and switches to it if it sorts earlier or the current hub
+   * is failing.
    *
-   * @param isDoubtful Whether the current one leaves this node waiting.
-   * @returns Whether it is turned to now: when it comes before the current one, or that one fails.
+   * @param isSuspect Whether the current hub's acknowledgments are overdue.
+   * @returns Whether the hub changed.
    */
-  observe(other: string, nowMs: number, isDoubtful: boolean): boolean {
-    if (other === this.#current || this.#isShunned(other, nowMs)) return false;
+  observe(other: string, nowMs: number, isSuspect: boolean): boolean {
+    if (other === this.#current || this.#isCoolingDown(other, nowMs)) return false;
     const isEarlier = this.#ids.indexOf(other) < this.#ids.indexOf(this.#current);
-    if (!isEarlier && !isDoubtful && this.#failures === 0) return false;
+    if (!isEarlier && !isSuspect && this.#failures === 0) return false;
     this.#current = other;
     return true;
   }
 
-  #after(id: string): string {
+  #successorOf(id: string): string {
     return this.#ids[(this.#ids.indexOf(id) + 1) % this.#ids.length]!;
   }
 
-  #isShunned(id: string, nowMs: number): boolean {
-    return (this.#shunnedUntilMs.get(id) ?? -Infinity) > nowMs;
+  #isCoolingDown(id: string, nowMs: number): boolean {
+    return (this.#cooldownUntilMs.get(id) ?? -Infinity) > nowMs;
   }
 }

@@ -1,51 +1,54 @@
 /**
- * Computes when a node must send its news to arrive just before the hub's next scatter. Clocks of
- * different nodes are never compared: the hub reports how long the news waited. Because it scatters
- * once an epoch, the news could have been sent that much later, and again one epoch later.
+ * Computes when to send a batch so that it arrives just before the hub's next scatter. No clock
+ * synchronization is needed: the hub reports how long each batch waited, so the ideal send time is
+ * that much later, modulo the epoch.
  *
  * @module
  */
 
 /**
- * Observations that count: with a latency that varies, the slowest of them is what one must expect. Of long
- * epochs fewer: what was slow while machines warmed up would be expected to the end.
+ * Size of the sample window, whose slowest sample sets the deadline. Long epochs use a smaller
+ * window so that slow warm-up samples expire during the run.
  */
 const OBSERVATIONS_MAX = 8;
 const OBSERVATIONS_MAX_LONG = 4;
 
-/** How long before the latest moment news are sent by default: the resolution of timers. */
+/** Default safety margin before the deadline, equal to the timer resolution. */
 export const SLACK_MS_DEFAULT = 1;
 
-/** And as much earlier again as observations are apart, up to this: a stall is no reason to hurry for long. */
+/** Cap on the extra margin for jitter, which limits the effect of a single stall. */
 const SPREAD_MS_MAX = 5;
 
-/** With fewer observations the variation is unknown. */
+/** Minimum number of samples needed to estimate jitter. */
 const OBSERVATIONS_MIN = 4;
 
 /**
- * Then this share of a long epoch is assumed: it adds that much latency, while a miss costs an
- * epoch. In short epochs every millisecond counts.
+ * Jitter assumed without enough samples, as a fraction of the epoch. It applies only to long
+ * epochs, where a missed scatter costs far more than the margin.
  */
 const SPREAD_SHARE = 0.01;
 export const LONG_EPOCH_MS = 1000;
 
-/** What one hop takes in most tests, and so the first epoch longer than the others: nothing came before. */
+/**
+ * Typical one-way latency. The first epoch is extended by this much so that the first batches can
+ * arrive.
+ */
 export const HOP_MS_FIRST = 100;
 
-/** Sent so much earlier as long as nothing is known: nodes begin at about the same time. */
+/** Safety margin before any samples exist, assuming that nodes start at about the same time. */
 const SLACK_MS_FIRST = 50;
 
 export class GatherDeadline {
   readonly #epochMs: number;
   readonly #slackMs: number;
-  /** Moments at which news would have been just in time, the latest last. */
+  /** Ideal send times of recent batches, oldest first. */
   #justInTimeMs: number[] = [];
-  /** When to send for the hub's first scatter, should it have begun when this node did. */
+  /** Estimated deadline for the first scatter, assuming that the hub started at the same time. */
   #firstMs = -Infinity;
 
   /**
-   * @param slackMs How long before the last moment news are meant to be sent. More is safe against late
-   * timers, and costs so much latency.
+   * @param slackMs Safety margin before the deadline. A larger value tolerates late timers but adds
+   *   latency.
    */
   constructor(epochMs: number, slackMs: number = SLACK_MS_DEFAULT) {
     this.#epochMs = epochMs;
@@ -53,24 +56,25 @@ export class GatherDeadline {
   }
 
   /**
-   * News had to wait at the hub for its scatter.
+   * Records how long a batch waited at the hub.
    *
-   * @param meantMs When they were to be sent: a timer that is late will be late again.
+   * @param scheduledMs The scheduled rather than actual send time, so that the sample includes
+   *   timer lag.
    */
-  learn(meantMs: number, waitedMs: number): void {
-    this.#justInTimeMs.push(meantMs + waitedMs);
+  addSample(scheduledMs: number, waitedMs: number): void {
+    this.#justInTimeMs.push(scheduledMs + waitedMs);
     const isLong = this.#epochMs >= LONG_EPOCH_MS;
-    const most = isLong ? OBSERVATIONS_MAX_LONG : OBSERVATIONS_MAX;
-    if (this.#justInTimeMs.length > most) this.#justInTimeMs.shift();
+    const windowSize = isLong ? OBSERVATIONS_MAX_LONG : OBSERVATIONS_MAX;
+    if (this.#justInTimeMs.length > windowSize) this.#justInTimeMs.shift();
   }
 
-  /** The first epoch begins now, here and, more or less, everywhere. */
+  /** Marks the start of the first epoch, which is roughly simultaneous on all nodes. */
   begin(nowMs: number): void {
     this.#firstMs = nowMs + this.#epochMs - SLACK_MS_FIRST;
   }
 
-  /** There is another hub, with other epochs. */
-  forget(): void {
+  /** Discards all samples after a change of hub. */
+  reset(): void {
     this.#justInTimeMs = [];
     this.#firstMs = -Infinity;
   }
@@ -79,21 +83,24 @@ export class GatherDeadline {
     return this.#justInTimeMs.length > 0;
   }
 
-  /** When to send, `nowMs` or later: at once when nothing is known. */
+  /** Returns the next send time at or after `nowMs`. Without any estimate it returns `nowMs`. */
   next(nowMs: number): number {
     const lastMs = this.#justInTimeMs.at(-1);
     if (this.#epochMs === 0) return nowMs;
     if (lastMs === undefined) return this.#guess(nowMs);
-    const aparts = this.#justInTimeMs.map((ms) => this.#apart(ms, lastMs));
-    const earliest = Math.min(...aparts);
-    const isGuess = aparts.length < OBSERVATIONS_MIN && this.#epochMs >= LONG_EPOCH_MS;
-    const leastMs = isGuess ? SPREAD_SHARE * this.#epochMs : 0;
-    const spreadMs = Math.max(leastMs, Math.min(SPREAD_MS_MAX, Math.max(...aparts) - earliest));
+    const offsets = this.#justInTimeMs.map((ms) => this.#phaseOffset(ms, lastMs));
+    const earliest = Math.min(...offsets);
+    const isGuess = offsets.length < OBSERVATIONS_MIN && this.#epochMs >= LONG_EPOCH_MS;
+    const minMs = isGuess ? SPREAD_SHARE * this.#epochMs : 0;
+    const spreadMs = Math.max(minMs, Math.min(SPREAD_MS_MAX, Math.max(...offsets) - earliest));
     const dueMs = lastMs + earliest - spreadMs - this.#slackMs;
     return dueMs + Math.max(0, Math.ceil((nowMs - dueMs) / this.#epochMs)) * this.#epochMs;
   }
 
-  /** As if the hub had begun when this node did; what is a little late may still be in time. */
+  /**
+   * Estimates the deadline from the local start time. Slightly late batches are sent immediately,
+   * since they may still arrive in time.
+   */
   #guess(nowMs: number): number {
     const lateMs = nowMs - this.#firstMs;
     if (lateMs <= 0) return this.#firstMs;
@@ -101,9 +108,9 @@ export class GatherDeadline {
     return this.#firstMs + Math.ceil(lateMs / this.#epochMs) * this.#epochMs;
   }
 
-  /** How much later than `b` in its epoch `a` is, from minus half an epoch to half an epoch. */
-  #apart(a: number, b: number): number {
-    const apart = (a - b) / this.#epochMs;
-    return (apart - Math.round(apart)) * this.#epochMs;
+  /** Returns `a - b` modulo the epoch, within half an epoch of zero. */
+  #phaseOffset(a: number, b: number): number {
+    const epochs = (a - b) / this.#epochMs;
+    return (epochs - Math.round(epochs)) * this.#epochMs;
   }
 }

@@ -1,33 +1,32 @@
 /**
- * The role of the hub: it collects the news of the other nodes, and once an epoch it sends each
- * peer one message with all elements that are new to it and the acknowledgement of its own. So an
- * epoch costs one message to each peer, one from each peer with news, and nothing else.
+ * The hub role: gathers new elements and, once per epoch, sends each peer one message with the
+ * elements it needs and acknowledgments of its batches. An epoch costs one message to each peer and
+ * one from each peer that has new elements.
  *
  * @module
  */
-import { NEWS_MAX } from "./pending_batches.ts";
+import { BATCH_ELEMENTS_MAX } from "./pending_batches.ts";
 
 /**
- * A batch that has come, and how long it had to wait for this message, in milliseconds: less than nothing
- * when the message was late and the batch later than it was meant to be.
+ * Acknowledges a batch and reports how long it waited for the scatter. The wait is negative if the
+ * batch arrived after the scheduled scatter time.
  */
-export type Got = readonly [batch: number, waitedMs: number];
+export type BatchAck = readonly [batch: number, waitedMs: number];
 
 /** The message for one peer. */
 export interface Scatter {
   readonly to: string;
-  /** Numbers the messages of this hub's life to this peer, from 1: after a gap something is missing. */
+  /** Per-peer sequence number for loss detection, starting at 1 in each generation of the hub. */
   readonly number: number;
   readonly news: readonly unknown[];
-  readonly got: readonly Got[];
+  readonly got: readonly BatchAck[];
   /**
-   * Whether the peer expects this message, because it acknowledges recent news: then the peer
-   * notices a loss.
+   * Whether the message acknowledges a new batch, in which case the peer will notice if it is lost.
    */
   readonly isAwaited: boolean;
 }
 
-interface Arrived {
+interface Arrival {
   readonly batch: number;
   readonly atMs: number;
   readonly isFirst: boolean;
@@ -35,88 +34,89 @@ interface Arrived {
 
 export class Hub {
   readonly #peers: readonly string[];
-  /** New elements, and the peer that sent them. */
+  /** Elements to scatter, with their senders. */
   #fresh: { readonly element: unknown; readonly from: string }[] = [];
-  /** By peer: batches to acknowledge. */
-  readonly #owed = new Map<string, Arrived[]>();
+  /** Batches to acknowledge, by peer. */
+  readonly #pendingAcks = new Map<string, Arrival[]>();
   readonly #numbers = new Map<string, number>();
-  /** By peer: the highest batch received. */
+  /** Highest batch id received, by peer. */
   readonly #batches = new Map<string, number>();
 
   constructor(peers: readonly string[]) {
     this.#peers = peers;
   }
 
-  get hasNews(): boolean {
+  get hasPending(): boolean {
     return this.#fresh.length > 0;
   }
 
-  /** Adds elements for all peers but `from`. */
-  add(news: readonly unknown[], from: string): void {
-    for (const element of news) this.#fresh.push({ element, from });
+  /** Queues elements for every peer except `from`. */
+  add(elements: readonly unknown[], from: string): void {
+    for (const element of elements) this.#fresh.push({ element, from });
   }
 
-  /** The next message to this peer acknowledges these batches. */
-  owe(peer: string, batches: readonly number[], nowMs: number): void {
+  /** Queues acknowledgments for the next message to `peer`. */
+  queueAcks(peer: string, batches: readonly number[], nowMs: number): void {
     const highest = this.#batches.get(peer) ?? -1;
     const arrived = batches.map((batch) => ({ batch, atMs: nowMs, isFirst: batch > highest }));
     this.#batches.set(peer, Math.max(highest, ...batches));
-    this.#owed.set(peer, [...(this.#owed.get(peer) ?? []), ...arrived]);
+    this.#pendingAcks.set(peer, [...(this.#pendingAcks.get(peer) ?? []), ...arrived]);
   }
 
-  /** The number of the last message to a peer; 0 before the first. */
+  /** Returns the sequence number of the last message to `peer`, or 0. */
   numberOf(peer: string): number {
     return this.#numbers.get(peer) ?? 0;
   }
 
   /**
-   * What a peer waits for; then it is owed nothing more.
+   * Removes and returns the pending acknowledgments for `peer`.
    *
-   * @param meantMs When the message was to be sent: a timer that was late once need not be late again.
+   * @param scheduledMs The scheduled scatter time, so that one late timer does not skew the
+   *   reported waits.
    */
-  acknowledge(peer: string, meantMs: number): Got[] {
-    const owed = this.#owed.get(peer) ?? [];
-    this.#owed.delete(peer);
-    return owed.map(({ batch, atMs }) => [batch, meantMs - atMs]);
+  acknowledge(peer: string, scheduledMs: number): BatchAck[] {
+    const pending = this.#pendingAcks.get(peer) ?? [];
+    this.#pendingAcks.delete(peer);
+    return pending.map(({ batch, atMs }) => [batch, scheduledMs - atMs]);
   }
 
   /**
-   * The messages of this epoch: none if there is nothing new. Acknowledgements alone are not sent,
-   * because a peer that needs them asks again.
+   * Returns this epoch's messages, or none if there are no new elements. A peer that only needs an
+   * acknowledgment will retransmit.
    *
-   * @param meantMs When the epoch ended.
+   * @param scheduledMs End of the epoch.
    */
-  scatter(meantMs: number): Scatter[] {
+  scatter(scheduledMs: number): Scatter[] {
     if (this.#fresh.length === 0) return [];
-    const told = this.#fresh.splice(0, NEWS_MAX);
+    const outgoing = this.#fresh.splice(0, BATCH_ELEMENTS_MAX);
     const scatters: Scatter[] = [];
     for (const to of this.#peers) {
-      const news = told.filter(({ from }) => from !== to).map(({ element }) => element);
-      const isAwaited = this.#owed.get(to)?.some(({ isFirst }) => isFirst) ?? false;
-      const got = this.acknowledge(to, meantMs);
-      if (news.length === 0 && got.length === 0) continue;
+      const elements = outgoing.filter(({ from }) => from !== to).map(({ element }) => element);
+      const isAwaited = this.#pendingAcks.get(to)?.some(({ isFirst }) => isFirst) ?? false;
+      const acks = this.acknowledge(to, scheduledMs);
+      if (elements.length === 0 && acks.length === 0) continue;
       const number = this.numberOf(to) + 1;
       this.#numbers.set(to, number);
-      scatters.push({ to, number, news, got, isAwaited });
+      scatters.push({ to, number, news: elements, got: acks, isAwaited });
     }
     return scatters;
   }
 }
 
-/** Detects missing messages of hubs by their numbers. */
+/** Detects lost hub messages from gaps in their sequence numbers. */
 export class HubSequences {
-  /** By hub: its incarnation and the highest number received. */
+  /** Generation and highest sequence number seen, by hub. */
   readonly #hubs = new Map<string, { generation: string; number: number }>();
 
   /**
-   * Whether a message before `number` is missing, or messages of an earlier incarnation of the hub.
+   * Returns whether messages were skipped or the hub has restarted.
    *
-   * @param isHere Whether that message has arrived; otherwise the hub has reported that it was
-   * sent.
+   * @param hasArrived True if message `number` was received, false if the hub only reported sending
+   *   it.
    */
-  hasGap(hub: string, generation: string, number: number, isHere: boolean): boolean {
+  hasGap(hub: string, generation: string, number: number, hasArrived: boolean): boolean {
     const known = this.#hubs.get(hub);
-    const expected = (known?.generation === generation ? known.number : 0) + (isHere ? 1 : 0);
+    const expected = (known?.generation === generation ? known.number : 0) + (hasArrived ? 1 : 0);
     const isNewGeneration = known !== undefined && known.generation !== generation;
     if (known?.generation !== generation || number > known.number)
       this.#hubs.set(hub, { generation, number });

@@ -1,23 +1,22 @@
 /**
- * Broadcast with very few messages (challenges 3d and 3e): once an epoch every node with news sends
- * them to the hub, just in time, and the hub sends each node one message with the news of all nodes
- * and the acknowledgement of its own. That is at most 2(n - 1) messages per epoch for any number of
- * operations, and two hops besides the wait for the epoch. It is gather and scatter from parallel
- * computing (Message Passing Interface Forum 1994, chapter 4), with anti-entropy (Demers et al.
- * 1987, "Epidemic Algorithms for Replicated Database Maintenance") for all failures:
+ * Message-efficient broadcast (challenges 3d and 3e). Once per epoch, each node sends its new
+ * elements to a hub just in time, and the hub sends each node one message with all new elements and
+ * its acknowledgments. This takes at most 2(n - 1) messages per epoch at any operation rate, and
+ * two hops plus the wait for the epoch. It is the gather/scatter pattern (Message Passing Interface
+ * Forum 1994, chapter 4), with anti-entropy (Demers et al. 1987, "Epidemic Algorithms for
+ * Replicated Database Maintenance") for failures:
  *
- * - The hub's messages are numbered; a node that detects a gap, or a new incarnation of the hub,
- *   starts a sync session.
- * - News without an acknowledgement are sent again, then to another node: a node that receives news
- *   acts as hub. The first node in the order of names becomes the hub again when it answers.
- * - When there is no more news, every node sends the hub its digest once, and the hub syncs with
- *   those that differ or are silent. After that there are no messages.
+ * - Hub messages are numbered. A node that detects a gap or a hub restart starts a sync session.
+ * - Unacknowledged batches are retransmitted, then sent to another node, which acts as hub. The
+ *   first node in id order takes over again when it recovers.
+ * - When writes stop, each node sends the hub its digest once, and the hub syncs with nodes that
+ *   differ or do not report. The cluster then goes idle.
  *
- * **What a kill costs.** Nothing: a node sends only what is on its disk, and its next incarnation
- * begins with that and with sync sessions. Without a disk (node.disk) a killed node loses the
- * operations since it last sent its news: those of an epoch, or more while it is cut off.
+ * **Durability.** Elements are persisted before they are sent, and a restarted node resyncs.
+ * Without a persistent `node.disk`, a kill loses the unsent elements: one epoch's worth, or more
+ * during a partition.
  *
- * Not for large elements, because a batch is one message.
+ * Each batch is a single message, so this is unsuitable for large elements.
  *
  * @module
  */
@@ -25,43 +24,42 @@ import type { Message } from "../../../robots/node/message.ts";
 import type { Cancel, Content, Node } from "../../../robots/node/node.ts";
 import { Elements } from "./elements.ts";
 import {
-  type Acknowledgement,
+  type Acknowledgment,
   type Gather,
-  isAcknowledgement,
+  isAcknowledgment,
   isGather,
-  isTalk,
+  isRepairMessage,
   isScatter,
   type ScatterMessage,
   type Unchecked,
 } from "./hub_messages.ts";
 import { type HubOptions, hubOptions } from "./hub_options.ts";
-import { Repairs, type Talk } from "./repair.ts";
+import { Repairs, type RepairMessage } from "./repair.ts";
 import { HubChoice } from "./gather_scatter_choice.ts";
 import { GatherDeadline, HOP_MS_FIRST } from "./gather_scatter_deadline.ts";
-import { type Got, HubSequences, Hub } from "./gather_scatter_hub.ts";
-import { MissedNews } from "./gather_scatter_missed.ts";
-import { type Batch, News } from "./pending_batches.ts";
+import { type BatchAck, HubSequences, Hub } from "./gather_scatter_hub.ts";
+import { ExtraScatters } from "./gather_scatter_missed.ts";
+import { type Batch, PendingBatches } from "./pending_batches.ts";
 
-/** How often a node looks whether anything is late. It sends nothing when nothing is. */
-const LOOK_MS = 100;
+/** Interval between timeout checks. */
+const TICK_MS = 100;
 
-/** Quiet for an epoch and so long, milliseconds, a node shows the hub what it holds. */
+/** After one epoch plus this much idle time, a node sends its digest to the hub. */
 const QUIET_MS = 1000;
 
-/** After this the hub asks the nodes whose digests are missing: they have had time to arrive. */
+/** Idle time after which the hub syncs with peers whose digests have not arrived. */
 const HUB_QUIET_MS = 1700;
 
-/**
- * Timers are early by at most this many epochs: some milliseconds, because they have no finer
- * resolution.
- */
+/** Tolerance for timers that fire slightly early, as a fraction of the epoch. */
 const EARLY_MAX = 0.25;
 
-/** A life's first batch is numbered by chance, below this: two lives hardly ever share a number. */
+/**
+ * Upper bound for the random first batch id, which makes collisions between generations unlikely.
+ */
 const FIRST_BATCH_MAX = 2 ** 40;
 
-/** Beginnings of a conversation with a hub before it counts as dead. */
-const TALKS_MAX = 4;
+/** Number of sync attempts before a hub is considered dead. */
+const SYNC_ATTEMPTS_MAX = 4;
 
 export default (node: Node): void => {
   new Broadcaster(node, hubOptions(node.args)).start();
@@ -75,45 +73,43 @@ class Broadcaster {
   readonly #repairs: Repairs;
   readonly #choice: HubChoice;
   readonly #deadline: GatherDeadline;
-  readonly #news: News;
+  readonly #pending: PendingBatches;
   readonly #hub: Hub;
-  readonly #late: MissedNews;
-  readonly #heard = new HubSequences();
-  /** Of this incarnation as a hub. */
+  readonly #extraScatters: ExtraScatters;
+  readonly #sequences = new HubSequences();
+  /** Random id of this process start, included in hub messages. */
   readonly #generation: string;
-  #hasBegun = false;
+  #hasStarted = false;
   #endEpochs: Cancel = () => {};
-  /** Ends the wait for the deadline, while there is one. */
-  #gathering: Cancel | undefined;
-  /** Whether the current hub has not yet acknowledged a message, after another hub failed. */
-  #isSearching = false;
-  /** Whether it has acted as hub, and there may be nodes that lack something. */
+  /** Cancels the scheduled gather, if any. */
+  #cancelGather: Cancel | undefined;
+  /** Whether a failover is in progress and the new hub has not yet acknowledged a batch. */
+  #isFailingOver = false;
+  /** Whether this node has acted as hub and has yet to verify that all peers are in sync. */
   #isResponsible = false;
-  /**
-   * Whether this node has sent all its elements as the hub, or all others are known to hold them.
-   */
+  /** Whether every local element was scattered by this node or is known to be on all peers. */
   #isSole = true;
-  /** Whether a message of the hub may be missing. */
+  /** Whether a hub message may have been lost. */
   #isMissing = false;
-  /** The hub and the state that this node has shown it. */
-  #shown = "";
-  #lastNewsMs: number;
+  /** The hub id and digest most recently reported. */
+  #reported = "";
+  #lastUpdateMs: number;
 
   constructor(node: Node, { epochMs, slackMs, answerMs }: HubOptions) {
     this.#node = node;
     this.#answerMs = answerMs;
     this.#epochMs = epochMs;
     this.#elements = new Elements(node.disk);
-    this.#repairs = new Repairs(this.#elements, (to, talk) =>
-      this.#send(to, { type: "repair", ...talk }),
+    this.#repairs = new Repairs(this.#elements, (to, message) =>
+      this.#send(to, { type: "repair", ...message }),
     );
     this.#choice = new HubChoice(node.ids, node.id);
     this.#deadline = new GatherDeadline(epochMs, slackMs);
-    this.#news = new News(Math.floor(node.random() * FIRST_BATCH_MAX));
+    this.#pending = new PendingBatches(Math.floor(node.random() * FIRST_BATCH_MAX));
     this.#hub = new Hub(node.peers);
-    this.#late = new MissedNews(epochMs);
+    this.#extraScatters = new ExtraScatters(epochMs);
     this.#generation = node.random().toString(36);
-    this.#lastNewsMs = node.now();
+    this.#lastUpdateMs = node.now();
   }
 
   start(): void {
@@ -123,49 +119,49 @@ class Broadcaster {
     node.on<{ message?: unknown }>("broadcast", (request) => this.#broadcast(request));
     this.#on("gather", isGather, (src, body) => this.#receiveGather(src, body));
     this.#on("scatter", isScatter, (src, body) => this.#receiveScatter(src, body));
-    this.#on("got", isAcknowledgement, (src, body) => this.#receiveAcknowledgement(src, body));
-    this.#on("repair", isTalk, (src, body) => this.#receiveRepair(src, body));
-    if (this.#elements.list.length > 0) this.#beginAgain();
+    this.#on("got", isAcknowledgment, (src, body) => this.#receiveAcknowledgment(src, body));
+    this.#on("repair", isRepairMessage, (src, body) => this.#receiveRepair(src, body));
+    if (this.#elements.list.length > 0) this.#recover();
     this.#beginEpochs();
-    node.every(LOOK_MS, () => this.#look());
+    node.every(TICK_MS, () => this.#tick());
   }
 
   #on<T>(
     type: string,
     is: (body: Unchecked) => body is Unchecked & T,
-    take: (from: string, body: T) => void,
+    handle: (from: string, body: T) => void,
   ): void {
     const node = this.#node;
     node.on(type, ({ src, body }) => {
-      if (!is(body)) throw node.error("malformed-request", `${type} must be what nodes tell nodes`);
-      take(src, body);
+      if (!is(body)) throw node.error("malformed-request", `malformed ${type} message`);
+      handle(src, body);
     });
   }
 
-  /** This node was killed: it may have elements that no other node has, and lack some. */
-  #beginAgain(): void {
+  /** Resyncs after a restart, since this node may have both unsent and missing elements. */
+  #recover(): void {
     const nowMs = this.#node.now();
     const { current, isSelf } = this.#choice;
     this.#isMissing = !isSelf;
     this.#isSole = false;
     this.#isResponsible = isSelf;
     const others = isSelf ? this.#node.peers : [current];
-    for (const peer of others) this.#repairs.begin(peer, nowMs, TALKS_MAX);
+    for (const peer of others) this.#repairs.begin(peer, nowMs, SYNC_ATTEMPTS_MAX);
   }
 
-  /** Nothing leaves this node that the next life would not know. */
+  /** Persists pending elements before sending, so that peers see only durable state. */
   #send(to: string, content: Content): void {
     this.#elements.save();
     this.#node.send(to, content);
   }
 
   /**
-   * Clients send the topology to all nodes at about the same time: the best moment for a first
-   * epoch.
+   * Starts the first epoch. Clients send the topology to all nodes at about the same time, which
+   * aligns their epochs.
    */
   #begin(): Content {
-    if (!this.#hasBegun) {
-      this.#hasBegun = true;
+    if (!this.#hasStarted) {
+      this.#hasStarted = true;
       this.#deadline.begin(this.#node.now());
       this.#endEpochs();
       this.#endEpochs = this.#node.after(HOP_MS_FIRST, () => this.#beginEpochs());
@@ -180,7 +176,7 @@ class Broadcaster {
     this.#endEpochs = this.#node.every(epochMs, () => {
       const epochs = Math.floor((this.#node.now() - beganMs) / epochMs + EARLY_MAX);
       const endMs = beganMs + epochs * epochMs;
-      this.#late.ended(endMs);
+      this.#extraScatters.endEpoch(endMs);
       this.#scatter(endMs);
     });
   }
@@ -201,187 +197,194 @@ class Broadcaster {
     return { type: "read_ok", messages: this.#elements.list };
   }
 
-  /** These elements are new here, and the hub did not receive them from another node. */
-  #sendToHub(news: readonly unknown[]): void {
-    if (news.length === 0) return;
-    this.#lastNewsMs = this.#node.now();
+  /** Queues new elements that the hub has not received yet. */
+  #sendToHub(elements: readonly unknown[]): void {
+    if (elements.length === 0) return;
+    this.#lastUpdateMs = this.#node.now();
     if (this.#choice.isSelf) {
-      this.#hub.add(news, this.#node.id);
+      this.#hub.add(elements, this.#node.id);
       if (this.#epochMs === 0) this.#scatter();
     } else {
-      this.#news.add(news);
+      this.#pending.add(elements);
       this.#gatherSoon();
     }
   }
 
   #gatherSoon(): void {
-    if (this.#gathering !== undefined || !this.#news.isWaiting) return;
+    if (this.#cancelGather !== undefined || !this.#pending.isWaiting) return;
     const nowMs = this.#node.now();
     const dueMs = this.#deadline.next(nowMs);
-    this.#gathering = this.#node.after(dueMs - nowMs, () => {
-      this.#gathering = undefined;
+    this.#cancelGather = this.#node.after(dueMs - nowMs, () => {
+      this.#cancelGather = undefined;
       this.#gather(dueMs);
       this.#gatherSoon();
     });
   }
 
-  /** The deadline has changed. */
-  #gatherAnew(): void {
-    this.#gathering?.();
-    this.#gathering = undefined;
+  /** Reschedules the gather after the deadline has changed. */
+  #rescheduleGather(): void {
+    this.#cancelGather?.();
+    this.#cancelGather = undefined;
     this.#gatherSoon();
   }
 
   #gather(dueMs: number): void {
-    if (!this.#news.isWaiting) return;
-    const isSoon = this.#isSearching || this.#deadline.isKnown;
-    const batch = this.#news.take(this.#node.now(), isSoon ? 0 : this.#epochMs, dueMs);
-    this.#sendBatches([batch], this.#isSearching);
+    if (!this.#pending.isWaiting) return;
+    const isSoon = this.#isFailingOver || this.#deadline.isKnown;
+    const batch = this.#pending.take(this.#node.now(), isSoon ? 0 : this.#epochMs, dueMs);
+    this.#sendBatches([batch], this.#isFailingOver);
   }
 
   #sendBatches(batches: readonly Batch[], again: boolean): void {
     const ids = batches.map(({ id }) => id);
-    const news = batches.flatMap((batch) => batch.news);
-    const gather = { type: "gather", batches: ids, news, ...(again ? { again } : {}) };
+    const elements = batches.flatMap((batch) => batch.news);
+    const gather = { type: "gather", batches: ids, news: elements, ...(again ? { again } : {}) };
     this.#send(this.#choice.current, gather);
   }
 
-  #receiveGather(from: string, { batches, news, again }: Gather): void {
+  #receiveGather(from: string, { batches, news: elements, again }: Gather): void {
     const nowMs = this.#node.now();
-    const fresh = this.#elements.add(news);
+    const fresh = this.#elements.add(elements);
     this.#hub.add(fresh, from);
-    this.#hub.owe(from, batches, nowMs);
+    this.#hub.queueAcks(from, batches, nowMs);
     if (again === true) {
-      const got = this.#hub.acknowledge(from, nowMs);
+      const acks = this.#hub.acknowledge(from, nowMs);
       const number = this.#hub.numberOf(from);
-      this.#send(from, { type: "got", generation: this.#generation, number, got });
+      this.#send(from, { type: "got", generation: this.#generation, number, got: acks });
     }
     if (fresh.length === 0) return;
-    this.#lastNewsMs = nowMs;
-    // Other nodes use another hub.
+    this.#lastUpdateMs = nowMs;
+    // The sender treats this node as hub, so also forward the elements to this node's own hub.
     if (!this.#choice.isSelf) this.#sendToHub(fresh);
     if (this.#epochMs === 0) this.#scatter();
-    const missed = this.#choice.isSelf ? this.#late.next(nowMs) : undefined;
+    const missed = this.#choice.isSelf ? this.#extraScatters.next(nowMs) : undefined;
     if (missed !== undefined) this.#node.after(missed.waitMs, () => this.#scatter(missed.endMs));
   }
 
-  #scatter(meantMs: number = this.#node.now()): void {
-    if (!this.#hub.hasNews) return;
-    for (const { to, isAwaited, ...message } of this.#hub.scatter(meantMs)) {
+  #scatter(scheduledMs: number = this.#node.now()): void {
+    if (!this.#hub.hasPending) return;
+    for (const { to, isAwaited, ...message } of this.#hub.scatter(scheduledMs)) {
       this.#send(to, { type: "scatter", generation: this.#generation, ...message });
-      if (isAwaited && this.#isSole) this.#repairs.trust(to);
+      if (isAwaited && this.#isSole) this.#repairs.markInSync(to);
     }
     this.#isResponsible = true;
-    this.#lastNewsMs = this.#node.now();
+    this.#lastUpdateMs = this.#node.now();
   }
 
-  #receiveScatter(hub: string, { generation, number, news, got }: ScatterMessage): void {
+  #receiveScatter(
+    hub: string,
+    { generation, number, news: elements, got: acks }: ScatterMessage,
+  ): void {
     const nowMs = this.#node.now();
-    if (this.#elements.add(news).length > 0) {
-      this.#lastNewsMs = nowMs;
+    if (this.#elements.add(elements).length > 0) {
+      this.#lastUpdateMs = nowMs;
       this.#isSole = false;
     }
-    const wasAwaited = this.#receiveGot(hub, got, true);
-    if (this.#choice.observe(hub, nowMs, this.#news.isDoubtful)) this.#turn();
-    if (this.#heard.hasGap(hub, generation, number, true)) this.#missed(hub);
-    // The hub knows that this node would have noticed if the message had not come.
-    if (wasAwaited && !this.#isMissing) this.#shown = this.#state;
+    const wasAwaited = this.#receiveAcks(hub, acks, true);
+    if (this.#choice.observe(hub, nowMs, this.#pending.isHubSuspect)) this.#onHubChange();
+    if (this.#sequences.hasGap(hub, generation, number, true)) this.#onGap(hub);
+    // No digest is needed: the hub knows that this node would have noticed the loss of an awaited
+    // message.
+    if (wasAwaited && !this.#isMissing) this.#reported = this.#state;
   }
 
-  /** A message of the hub did not arrive. */
-  #missed(hub: string): void {
+  /** Starts a sync session after a lost hub message. */
+  #onGap(hub: string): void {
     this.#isMissing = true;
-    this.#repairs.begin(hub, this.#node.now(), TALKS_MAX);
+    this.#repairs.begin(hub, this.#node.now(), SYNC_ATTEMPTS_MAX);
   }
 
-  #receiveAcknowledgement(hub: string, { generation, number, got }: Acknowledgement): void {
-    this.#receiveGot(hub, got, false);
-    if (this.#heard.hasGap(hub, generation, number, false)) this.#missed(hub);
+  #receiveAcknowledgment(hub: string, { generation, number, got: acks }: Acknowledgment): void {
+    this.#receiveAcks(hub, acks, false);
+    if (this.#sequences.hasGap(hub, generation, number, false)) this.#onGap(hub);
   }
 
   /**
-   * @param isTimely Whether the hub answered within its usual time.
-   * @returns Whether this node was waiting for it.
+   * Processes batch acknowledgments.
+   *
+   * @param isTimely Whether they came in a scatter, so that their wait times are valid deadline
+   *   samples.
+   * @returns Whether the current hub acknowledged an outstanding batch.
    */
-  #receiveGot(hub: string, got: readonly Got[], isTimely: boolean): boolean {
+  #receiveAcks(hub: string, acks: readonly BatchAck[], isTimely: boolean): boolean {
     const nowMs = this.#node.now();
     let wasAwaited = false;
-    for (const [id, waitedMs] of got) {
-      const acknowledged = this.#news.acknowledge(id);
+    for (const [id, waitedMs] of acks) {
+      const acknowledged = this.#pending.acknowledge(id);
       if (acknowledged === undefined) continue;
-      const { meantMs, sentMs, isAgain } = acknowledged;
+      const { scheduledMs, sentMs, wasRetransmitted } = acknowledged;
       if (hub !== this.#choice.current) continue;
       wasAwaited = true;
-      this.#choice.answered();
-      this.#isSearching = false;
-      if (isAgain) continue;
-      this.#news.learn(nowMs - sentMs - waitedMs);
+      this.#choice.recordSuccess();
+      this.#isFailingOver = false;
+      if (wasRetransmitted) continue;
+      this.#pending.addRoundTrip(nowMs - sentMs - waitedMs);
       if (!isTimely) continue;
       const wasKnown = this.#deadline.isKnown;
-      this.#deadline.learn(meantMs, waitedMs);
-      if (!wasKnown) this.#gatherAnew();
+      this.#deadline.addSample(scheduledMs, waitedMs);
+      if (!wasKnown) this.#rescheduleGather();
     }
     return wasAwaited;
   }
 
-  #receiveRepair(from: string, talk: Talk): void {
+  #receiveRepair(from: string, message: RepairMessage): void {
     const nowMs = this.#node.now();
-    const learned = this.#repairs.receive(from, talk, nowMs);
+    const learned = this.#repairs.receive(from, message, nowMs);
     if (from !== this.#choice.current) this.#sendToHub(learned);
-    else if (this.#repairs.isEqual(from)) this.#isMissing = false;
+    else if (this.#repairs.isInSync(from)) this.#isMissing = false;
   }
 
-  /** There is another hub. */
-  #turn(): void {
+  /** Resets timing, resyncs and resends pending elements after a change of hub. */
+  #onHubChange(): void {
     const { current, isSelf } = this.#choice;
-    const news = this.#news.takeAll();
-    this.#deadline.forget();
-    this.#gatherAnew();
+    const elements = this.#pending.takeAll();
+    this.#deadline.reset();
+    this.#rescheduleGather();
     this.#isMissing = !isSelf;
     if (isSelf) this.#isResponsible = true;
-    else this.#repairs.begin(current, this.#node.now(), TALKS_MAX);
-    this.#sendToHub(news);
+    else this.#repairs.begin(current, this.#node.now(), SYNC_ATTEMPTS_MAX);
+    this.#sendToHub(elements);
   }
 
-  #giveUpHub(): void {
-    this.#choice.giveUp(this.#node.now(), () => this.#node.random());
-    this.#isSearching = !this.#choice.isSelf;
-    this.#turn();
+  #failOver(): void {
+    this.#choice.failOver(this.#node.now(), () => this.#node.random());
+    this.#isFailingOver = !this.#choice.isSelf;
+    this.#onHubChange();
   }
 
   /** Handles timeouts. */
-  #look(): void {
+  #tick(): void {
     const nowMs = this.#node.now();
-    const overdue = this.#news.overdue(nowMs);
-    if (overdue.kind === "again") this.#sendBatches(overdue.batches, true);
-    else if (overdue.kind === "given-up") this.#giveUpHub();
-    // When all goes well the next epoch may bring news. Else there is something to be mended.
-    const isWell = this.#choice.isSelf ? this.#isSole : !this.#isMissing;
-    const quietMs = nowMs - this.#lastNewsMs - (isWell ? this.#epochMs : 0);
-    if (quietMs < QUIET_MS || !this.#news.isSettled) this.#repairs.rest();
+    const overdue = this.#pending.overdue(nowMs);
+    if (overdue.kind === "retransmit") this.#sendBatches(overdue.batches, true);
+    else if (overdue.kind === "given-up") this.#failOver();
+    // A healthy node allows one more epoch for new elements; otherwise repair starts sooner.
+    const isHealthy = this.#choice.isSelf ? this.#isSole : !this.#isMissing;
+    const quietMs = nowMs - this.#lastUpdateMs - (isHealthy ? this.#epochMs : 0);
+    if (quietMs < QUIET_MS || !this.#pending.isSettled) this.#repairs.cancelUnbounded();
     else this.#settle(quietMs);
-    if (this.#repairs.sweep(nowMs).includes(this.#choice.current)) this.#giveUpHub();
+    if (this.#repairs.sweep(nowMs).includes(this.#choice.current)) this.#failOver();
   }
 
-  /** There is no more news: checks whether all nodes hold the same elements. */
+  /** Verifies that all nodes have the same elements once writes have stopped. */
   #settle(quietMs: number): void {
-    const { current, isSelf, isDeputy } = this.#choice;
+    const { current, isSelf, isSuccessor } = this.#choice;
     const nowMs = this.#node.now();
-    // A dead hub must be detected.
-    const mustBeSure = this.#isMissing || isDeputy;
-    if (!isSelf && mustBeSure && !this.#repairs.isEqual(current))
-      this.#repairs.begin(current, nowMs, TALKS_MAX);
-    else if (!isSelf && this.#shown !== this.#state) this.#repairs.show(current, nowMs);
-    this.#shown = this.#state;
+    // Require a response in these cases, so that a dead hub is detected.
+    const needsResponse = this.#isMissing || isSuccessor;
+    if (!isSelf && needsResponse && !this.#repairs.isInSync(current))
+      this.#repairs.begin(current, nowMs, SYNC_ATTEMPTS_MAX);
+    else if (!isSelf && this.#reported !== this.#state) this.#repairs.sendDigest(current, nowMs);
+    this.#reported = this.#state;
     if (!(isSelf || this.#isResponsible) || quietMs < HUB_QUIET_MS) return;
-    const others = this.#node.peers.filter((peer) => !this.#repairs.isEqual(peer));
+    const others = this.#node.peers.filter((peer) => !this.#repairs.isInSync(peer));
     for (const peer of others) this.#repairs.begin(peer, nowMs, Infinity);
     if (others.length > 0) return;
     this.#isResponsible = false;
     this.#isSole = true;
   }
 
-  /** The hub and the state that it must confirm. */
+  /** The current hub id and local digest, for comparison with the last report. */
   get #state(): string {
     return `${this.#choice.current} ${this.#elements.digest}`;
   }

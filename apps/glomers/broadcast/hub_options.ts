@@ -1,51 +1,54 @@
 /**
- * Options of broadcast by a hub, after `--` on a node's command line.
+ * Command-line options of hub broadcast, given after `--`.
  *
  * @module
  */
 import { SLACK_MS_DEFAULT } from "./gather_scatter_deadline.ts";
-import { optionsOf, wholeNumber } from "../../../robots/node/options.ts";
+import { parseOptions, integerOption } from "../../../robots/node/options.ts";
 
-/** For challenge 3d: within 600 ms all nodes have all elements, with 100 ms per hop. */
+/** Tuned for challenge 3d: full delivery within 600 ms at 100 ms per hop. */
 const EPOCH_MS_DEFAULT = 400;
 
 const EPOCH_MS_MAX = 60_000;
 
-/** A node with later timers is too busy for short epochs. */
+/** A node whose timers lag by more than this is too overloaded for short epochs. */
 const SLACK_MS_MAX = 100;
 
-/** What is later is no acknowledgement but a way to hide latency. */
+/** Kept small, because a longer response delay would merely hide propagation latency. */
 const ANSWER_MS_MAX = 10;
 
 export interface HubOptions {
-  /** Between two messages of the hub to a node. 0: nothing waits for company. */
+  /** Interval between scatters; 0 disables batching. */
   readonly epochMs: number;
-  /** How long before the last possible moment news are meant to be sent: for timers that are late. */
+  /** Safety margin before the gather deadline, to tolerate late timers. */
   readonly slackMs: number;
-  /** How late a client is answered. It takes as much off the latency that tests see, and off nothing else. */
+  /**
+   * Delay before acknowledging a client. It lowers the measured latency without speeding up
+   * propagation.
+   */
   readonly answerMs: number;
 }
 
 /**
- * Reads `--epoch-ms`, `--slack-ms` and `--answer-ms`.
+ * Parses `--epoch-ms`, `--slack-ms` and `--answer-ms`.
  *
- * @throws Error in one line for anything else.
+ * @throws Error for an unknown option or invalid value.
  */
 export function hubOptions(args: readonly string[]): HubOptions {
-  const options = optionsOf(args, {
-    "epoch-ms": wholeNumber(
+  const options = parseOptions(args, {
+    "epoch-ms": integerOption(
       EPOCH_MS_DEFAULT,
       0,
       EPOCH_MS_MAX,
-      "between two messages of the hub to a node",
+      "interval between scatters from the hub",
     ),
-    "slack-ms": wholeNumber(
+    "slack-ms": integerOption(
       SLACK_MS_DEFAULT,
       0,
       SLACK_MS_MAX,
-      "how much too early news are sent, for late timers",
+      "how early to send batches, to tolerate late timers",
     ),
-    "answer-ms": wholeNumber(0, 0, ANSWER_MS_MAX, "how late a client is answered"),
+    "answer-ms": integerOption(0, 0, ANSWER_MS_MAX, "delay before acknowledging a client"),
   });
   return {
     epochMs: options["epoch-ms"],

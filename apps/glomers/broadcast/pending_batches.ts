@@ -1,70 +1,71 @@
 /**
- * A node's news on their way to the hub: first they wait for the moment to be gathered, then for the
- * hub's word that it has them. Without it they are sent again, one pause longer each time, and after
- * some times the hub is given up.
+ * Queues elements for the hub and tracks sent batches until they are acknowledged. Overdue batches
+ * are retransmitted with backoff, and repeated timeouts trigger a hub failover.
  *
  * @module
  */
 
-/** Elements that go in one message: far below what a line may hold. */
-export const NEWS_MAX = 5000;
+/** Maximum number of elements per message, well within the line length limit. */
+export const BATCH_ELEMENTS_MAX = 5000;
 
 /**
- * Tries with one hub: a dead one is soon left, and one behind links that lose a third of all seldom: each hub
- * that is left costs a repair, and more hubs more messages.
+ * Attempts before failing over. This detects a dead hub quickly but rarely triggers at 33% loss,
+ * where a needless failover would cost a repair and extra messages.
  */
 const TRIES_MAX = 4;
 
-/** How long a word is waited for, at least: the shortest of latencies leaves time for the work. */
-const PATIENCE_MS_MIN = 100;
+/** Added to every timeout to allow for processing time. */
+const TIMEOUT_MS_MIN = 100;
 
-/** Before a hub has ever answered: there and back in most tests, and as much again. */
-const PATIENCE_MS_FIRST = 500;
+/** Timeout before any round trip has been measured: about twice the round trip in most tests. */
+const INITIAL_TIMEOUT_MS = 500;
 
-/** Pauses grow by this, up to the most, so that a healed hub is soon found. */
-const PATIENCE_GROWTH = 1.5;
-const PATIENCE_MS_MAX = 2000;
+/** Backoff factor. The timeout is capped so that a recovered hub is noticed quickly. */
+const BACKOFF_FACTOR = 1.5;
+const TIMEOUT_MS_MAX = 2000;
 
-/** Ways there and back that are remembered: the longest of them is waited for. */
+/** Number of round-trip samples kept. The timeout is based on the longest. */
 const ROUND_TRIPS_MAX = 8;
 
-/** News that were sent to the hub together. */
+/** Elements sent to the hub together. */
 export interface Batch {
   readonly id: number;
   readonly news: readonly unknown[];
 }
 
 interface Sent extends Batch {
-  readonly meantMs: number;
+  readonly scheduledMs: number;
   readonly firstMs: number;
   tries: number;
   dueMs: number;
 }
 
-/** What to do about batches that the hub has not acknowledged. */
+/** Action to take for unacknowledged batches. */
 export type Overdue =
   | { readonly kind: "nothing" }
-  /** To be sent now, in one message that requires an answer at once. */
-  | { readonly kind: "again"; readonly batches: readonly Batch[] }
-  /** The hub has been silent for too long. */
+  /** Resend these batches in one message that requests an immediate acknowledgment. */
+  | { readonly kind: "retransmit"; readonly batches: readonly Batch[] }
+  /** The hub did not respond within the attempt limit. */
   | { readonly kind: "given-up" };
 
 /** A batch that the hub has received. */
 export interface Acknowledged {
-  /** When it was to be sent, and when it was for the first time. */
-  readonly meantMs: number;
+  /** Scheduled send time; `sentMs` is the actual time of the first attempt. */
+  readonly scheduledMs: number;
   readonly sentMs: number;
-  /** Whether it was sent more than once, so that its round trip is unknown. */
-  readonly isAgain: boolean;
+  /** Whether the batch was retransmitted, which makes its round-trip time ambiguous. */
+  readonly wasRetransmitted: boolean;
 }
 
-export class News {
+export class PendingBatches {
   #pending: unknown[] = [];
   readonly #sent = new Map<number, Sent>();
   #nextId: number;
   #roundTripsMs: number[] = [];
 
-  /** @param firstId The life's own: a word that was meant for an earlier life must fit no batch. */
+  /**
+   * @param firstId Must differ between generations, so that stale acknowledgments match no batch.
+   */
   constructor(firstId: number) {
     this.#nextId = firstId;
   }
@@ -77,8 +78,8 @@ export class News {
     return this.#pending.length === 0 && this.#sent.size === 0;
   }
 
-  /** Whether the hub has not acknowledged a batch although it was sent again. */
-  get isDoubtful(): boolean {
+  /** Whether a retransmitted batch is still unacknowledged. */
+  get isHubSuspect(): boolean {
     return [...this.#sent.values()].some(({ tries }) => tries > 1);
   }
 
@@ -87,15 +88,15 @@ export class News {
   }
 
   /**
-   * The next batch, which the caller sends at once.
+   * Creates the next batch, which the caller must send immediately.
    *
-   * @param scatterMs How long the hub may let it wait.
-   * @param meantMs When it was to be sent.
+   * @param scatterMs How long the hub may hold the batch before acknowledging it.
+   * @param scheduledMs Scheduled send time.
    */
-  take(nowMs: number, scatterMs: number, meantMs = nowMs): Batch {
-    const news = this.#pending.splice(0, NEWS_MAX);
-    const batch = { id: this.#nextId++, news, meantMs, firstMs: nowMs, tries: 1 };
-    this.#sent.set(batch.id, { ...batch, dueMs: nowMs + scatterMs + this.#patienceMs(1) });
+  take(nowMs: number, scatterMs: number, scheduledMs = nowMs): Batch {
+    const news = this.#pending.splice(0, BATCH_ELEMENTS_MAX);
+    const batch = { id: this.#nextId++, news, scheduledMs, firstMs: nowMs, tries: 1 };
+    this.#sent.set(batch.id, { ...batch, dueMs: nowMs + scatterMs + this.#timeoutMs(1) });
     return batch;
   }
 
@@ -103,16 +104,20 @@ export class News {
     const batch = this.#sent.get(id);
     if (batch === undefined) return undefined;
     this.#sent.delete(id);
-    return { meantMs: batch.meantMs, sentMs: batch.firstMs, isAgain: batch.tries > 1 };
+    return {
+      scheduledMs: batch.scheduledMs,
+      sentMs: batch.firstMs,
+      wasRetransmitted: batch.tries > 1,
+    };
   }
 
-  /** A batch went there, and its acknowledgement came back, in so long, without the wait in between. */
-  learn(roundTripMs: number): void {
+  /** Records a round-trip time, excluding the wait at the hub. */
+  addRoundTrip(roundTripMs: number): void {
     this.#roundTripsMs.push(roundTripMs);
     if (this.#roundTripsMs.length > ROUND_TRIPS_MAX) this.#roundTripsMs.shift();
   }
 
-  /** What is to be done about batches that the hub should have got by now. */
+  /** Returns the action to take for batches whose acknowledgment is overdue. */
   overdue(nowMs: number): Overdue {
     const late = [...this.#sent.values()].filter(({ dueMs }) => dueMs <= nowMs);
     if (late.length === 0) return { kind: "nothing" };
@@ -121,15 +126,15 @@ export class News {
     let count = 0;
     for (const batch of late) {
       count += batch.news.length;
-      if (batches.length > 0 && count > NEWS_MAX) break;
+      if (batches.length > 0 && count > BATCH_ELEMENTS_MAX) break;
       batch.tries += 1;
-      batch.dueMs = nowMs + this.#patienceMs(batch.tries);
+      batch.dueMs = nowMs + this.#timeoutMs(batch.tries);
       batches.push(batch);
     }
-    return { kind: "again", batches };
+    return { kind: "retransmit", batches };
   }
 
-  /** Everything that the hub is not known to have; nothing waits any more. */
+  /** Removes and returns all unsent and unacknowledged elements. */
   takeAll(): unknown[] {
     const all = [...[...this.#sent.values()].flatMap(({ news }) => news), ...this.#pending];
     this.#sent.clear();
@@ -137,9 +142,9 @@ export class News {
     return all;
   }
 
-  #patienceMs(tries: number): number {
+  #timeoutMs(tries: number): number {
     const known = this.#roundTripsMs.length > 0;
-    const onceMs = known ? 1.5 * Math.max(...this.#roundTripsMs) : PATIENCE_MS_FIRST;
-    return Math.min(PATIENCE_MS_MAX, (PATIENCE_MS_MIN + onceMs) * PATIENCE_GROWTH ** (tries - 1));
+    const baseMs = known ? 1.5 * Math.max(...this.#roundTripsMs) : INITIAL_TIMEOUT_MS;
+    return Math.min(TIMEOUT_MS_MAX, (TIMEOUT_MS_MIN + baseMs) * BACKOFF_FACTOR ** (tries - 1));
   }
 }

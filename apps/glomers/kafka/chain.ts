@@ -1,26 +1,26 @@
 /**
- * One chain of blocks for all keys, from which every node computes the same logs. A block holds the
- * requests of one node in a short period; the node that creates block n in the store decides the
- * next part of the order. Offsets are not stored: they follow from the order of the blocks. It is a
- * shared log (Balakrishnan et al. 2012, "CORFU: A Shared Log Design for Flash Clusters").
+ * A shared log of blocks from which every node derives the same per-key logs (Balakrishnan et al.
+ * 2012, "CORFU: A Shared Log Design for Flash Clusters"). Each block is a batch of one node's
+ * requests, and nodes compete to create the next block in the store. Offsets are derived from the
+ * block order rather than stored.
  *
  * @module
  */
 import { KeyLogs } from "./logs.ts";
 
-/** The requests that a node adds to the chain at once. */
+/** A batch of requests appended to the chain atomically. */
 export interface Block {
   /** Unique, so that a node recognizes its own block even if the reply to its write was lost. */
   readonly id: string;
   readonly records: readonly (readonly [key: string, message: unknown])[];
-  /** One for each request. */
+  /** One map of offsets per commit request. */
   readonly commits: readonly Readonly<Record<string, number>>[];
 }
 
-/** The results of the requests in a block, in its order. */
+/** Results of a block's requests, in order. */
 export interface Outcome {
   readonly offsets: readonly number[];
-  /** Whether a commit was carried out: all of it, or nothing. */
+  /** Whether each commit request succeeded. Commits are all-or-nothing. */
   readonly committed: readonly boolean[];
 }
 
@@ -33,15 +33,18 @@ export class Chain {
     return this.#length;
   }
 
-  /** Takes the next block. Commits come after its records; one beyond what was sent is refused. */
+  /**
+   * Applies the next block: records first, then commits. A commit past the end of a log is
+   * rejected.
+   */
   apply({ records, commits }: Block): Outcome {
     this.#length += 1;
     const offsets = records.map(([key, message]) => this.logs.append(key, message));
-    const committed = commits.map((asked) => {
-      const all = Object.entries(asked);
-      const isRight = all.every(([key, offset]) => this.logs.reaches(key, offset));
-      if (isRight) for (const [key, offset] of all) this.logs.commit(key, offset);
-      return isRight;
+    const committed = commits.map((requested) => {
+      const all = Object.entries(requested);
+      const isValid = all.every(([key, offset]) => this.logs.reaches(key, offset));
+      if (isValid) for (const [key, offset] of all) this.logs.commit(key, offset);
+      return isValid;
     });
     return { offsets, committed };
   }

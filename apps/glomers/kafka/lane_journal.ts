@@ -1,11 +1,10 @@
 /**
- * The entries of all lanes on the disk of a node, each once, in the order of its lane. A node
- * writes new entries, all at once, before it acknowledges them (DeWitt et al. 1984, "Implementation
- * Techniques for Main Memory Database Systems": group commit).
+ * Persists the entries of all lanes. New entries are written together before they are acknowledged
+ * (group commit; DeWitt et al. 1984, "Implementation Techniques for Main Memory Database Systems").
  *
- * The journal grows like the logs, which are never truncated, and nothing in it becomes outdated,
- * so snapshots would not help. It does not contain promises: a restarted node uses slots above all
- * known entries, and only an entry below one that was shown would break a promise.
+ * The logs are never truncated, so snapshots would not shrink the journal. Promises are not stored:
+ * a restarted node uses slots above all known entries, so it cannot insert an entry below a visible
+ * one.
  *
  * @module
  */
@@ -13,7 +12,7 @@ import { parseJson, stringifyJson } from "../../../robots/engine/json.ts";
 import type { Disk } from "../../../robots/storage/disk_contract.ts";
 import type { LaneEntry, LaneLog } from "./lane_log.ts";
 
-/** The next entries of a lane. */
+/** Entries appended to one lane. */
 type LaneRecord = readonly [lane: number, entries: readonly LaneEntry[]];
 
 const JOURNAL = "lanes";
@@ -21,22 +20,22 @@ const JOURNAL = "lanes";
 export class LaneJournal {
   readonly #disk: Disk;
   readonly #lanes: LaneLog;
-  /** By lane: entries that are on the disk. */
+  /** Number of persisted entries, by lane. */
   readonly #saved: number[];
 
-  /** Gives the lanes what the lives before have written. */
+  /** Restores the journaled entries into `lanes`. */
   constructor(disk: Disk, lanes: LaneLog) {
     this.#disk = disk;
     this.#lanes = lanes;
     for (const text of disk.texts(JOURNAL)) {
       const [lane, entries] = parseJson(text) as LaneRecord;
       const promise = entries.at(-1)![1];
-      lanes.take(lane, { base: lanes.lengthOf(lane), entries, promise, isWhole: true });
+      lanes.merge(lane, { base: lanes.lengthOf(lane), entries, promise, isWhole: true });
     }
     this.#saved = Array.from({ length: lanes.count }, (_, lane) => lanes.lengthOf(lane));
   }
 
-  /** Writes down what is new. It is lasting when the call returns. */
+  /** Persists new entries. They are durable when the call returns. */
   save(): void {
     const records: string[] = [];
     for (const [lane, saved] of this.#saved.entries()) {

@@ -1,200 +1,209 @@
 /**
- * The messages between a node and one of its peers about their lanes. Batches, acknowledgements,
- * promises and questions share messages: at most one in a period, and only if there is news.
- * Missing answers are requested again, with growing pauses.
+ * Lane replication protocol between a node and one peer. Batches, acknowledgments, promises and
+ * sync requests share one message, sent at most once per period and only when something changed.
+ * Unanswered messages are retransmitted with backoff.
  *
  * @module
  */
 import type { LaneBatch, LaneLog } from "./lane_log.ts";
 import { RoundTrip } from "./round_trip.ts";
 
-/** Entries in a message: at 100 bytes each a line of 100 kB. */
+/** Maximum entries per message: about 100 kB at 100 bytes each. */
 export const BATCH_ENTRIES_MAX = 1000;
 
-/** Without a word for so long, though one is wanted, a peer counts as gone. Above a round trip at 100 ms a hop. */
+/**
+ * Time without an expected response after which a peer is unresponsive. Exceeds a round trip at 100
+ * ms per hop.
+ */
 export const SILENCE_MS = 300;
 
-/** Between two attempts, so a peer that is back is noticed within this time. */
+/** Backoff cap, which bounds the time to notice a recovered peer. */
 export const RETRY_MS_MAX = 1000;
 
 export interface LaneMessage {
-  /** A part of the sender's own lane. */
+  /** Entries from the sender's lane. */
   readonly batch: LaneBatch;
-  /** Entries that the sender has of the receiver's lane. */
+  /** Number of entries of the receiver's lane that the sender has. */
   readonly held: number;
-  /** The receiver must send again from there. */
+  /** Requests retransmission starting at `held`. */
   readonly again: boolean;
-  /** The receiver must answer. */
+  /** Requests a response. */
   readonly wants: boolean;
-  /** Number of questions so far; a question requests all that the receiver has when it arrives. */
+  /**
+   * Number of the sender's latest sync request, which asks for all of the receiver's current
+   * entries.
+   */
   readonly asked: number;
-  /** Questions of the receiver that this message answers. */
+  /** Number of the latest sync request that this message completes. */
   readonly answers: number;
-  /** The sender's time, and what the receiver's was on the last message from it, plus the time since. */
+  /**
+   * Sender's timestamp. `echoMs` returns the receiver's last timestamp plus the time it was held,
+   * to measure round trips.
+   */
   readonly atMs: number;
   readonly echoMs: number | null;
 }
 
 export interface LinkOptions {
   readonly lanes: LaneLog;
-  readonly mine: number;
-  readonly theirs: number;
+  readonly local: number;
+  readonly remote: number;
   readonly periodMs: number;
 }
 
 export class LaneLink {
   readonly #lanes: LaneLog;
-  readonly #mine: number;
-  readonly #theirs: number;
+  readonly #local: number;
+  readonly #remote: number;
   readonly #periodMs: number;
-  /** Of its own lane: entries that were sent, and that the peer has. */
+  /** Number of local entries sent; `#held` counts those acknowledged. */
   #sent = 0;
   #held = 0;
   #promised = 0;
-  /** The peer waits for an answer. */
-  #owes = false;
+  /** Whether the peer is waiting for a response. */
+  #mustRespond = false;
   #isUrgent = false;
-  /** The peer has sent entries after a gap. */
-  #again = false;
-  #asked = 0;
-  #answered = 0;
-  #asks = 0;
+  /** Whether the peer's last batch followed a gap and must be resent. */
+  #needsResend = false;
+  #syncRequested = 0;
+  #syncCompleted = 0;
+  #peerSyncRequested = 0;
   #sentMs = -Infinity;
-  #newsSinceMs: number | undefined;
-  /** When it first sent something since the peer's last message, while it lacks something. */
+  #dirtySinceMs: number | undefined;
+  /** When this node started waiting for a response from the peer. */
   #waitsSinceMs: number | undefined;
   /** Attempts since the peer's last message. */
   #attempts = 0;
   readonly #roundTrip = new RoundTrip();
-  #heard: { readonly theirMs: number; readonly atMs: number } | undefined;
+  #lastReceived: { readonly remoteMs: number; readonly atMs: number } | undefined;
 
-  constructor({ lanes, mine, theirs, periodMs }: LinkOptions) {
+  constructor({ lanes, local, remote, periodMs }: LinkOptions) {
     this.#lanes = lanes;
-    this.#mine = mine;
-    this.#theirs = theirs;
+    this.#local = local;
+    this.#remote = remote;
     this.#periodMs = periodMs;
   }
 
-  /** Entries of its own lane that the peer has. */
+  /** Number of local entries that the peer has acknowledged. */
   get held(): number {
     return this.#held;
   }
 
-  /** Questions that were answered. */
-  get answered(): number {
-    return this.#answered;
+  /** Number of the latest completed sync request. */
+  get syncCompleted(): number {
+    return this.#syncCompleted;
   }
 
-  /** Asks the peer for all that it has now; returns the number of the question. */
-  ask(): number {
+  /** Requests all of the peer's current entries and returns the request number. */
+  requestSync(): number {
     this.#isUrgent = true;
-    return ++this.#asked;
+    return ++this.#syncRequested;
   }
 
-  /** Whether the peer has not answered for so long that it is hardly there. */
-  isSilent(nowMs: number): boolean {
+  /** Returns whether an expected response is long overdue. */
+  isUnresponsive(nowMs: number): boolean {
     return (
       this.#waitsSinceMs !== undefined &&
       nowMs - this.#waitsSinceMs >= SILENCE_MS + 2 * this.#periodMs
     );
   }
 
-  /** When the next message is due: Infinity when there is nothing to send or to wait for. */
+  /** Returns when the next message is due, or Infinity if the link is idle. */
   dueMs(nowMs: number): number {
-    const retryMs = this.#lacks() ? this.#sentMs + this.#patienceMs() : Infinity;
-    if (this.isSilent(nowMs)) return retryMs;
+    const retryMs = this.#isAwaitingPeer() ? this.#sentMs + this.#timeoutMs() : Infinity;
+    if (this.isUnresponsive(nowMs)) return retryMs;
     if (this.#isUrgent) return nowMs;
-    if (!this.#hasNews()) return retryMs;
-    this.#newsSinceMs ??= nowMs;
-    // News waits half a period for more. So two busy nodes send in turn, and each message
-    // acknowledges the one before.
-    return Math.max(this.#newsSinceMs + this.#periodMs / 2, this.#sentMs + this.#periodMs);
+    if (!this.#hasUpdates()) return retryMs;
+    this.#dirtySinceMs ??= nowMs;
+    // Delay updates by half a period, so that two busy nodes alternate and each message
+    // acknowledges the previous one.
+    return Math.max(this.#dirtySinceMs + this.#periodMs / 2, this.#sentMs + this.#periodMs);
   }
 
   compose(nowMs: number): LaneMessage {
-    const isRetry = this.#waitsSinceMs !== undefined && nowMs >= this.#sentMs + this.#patienceMs();
+    const isRetry = this.#waitsSinceMs !== undefined && nowMs >= this.#sentMs + this.#timeoutMs();
     if (isRetry) {
       this.#sent = this.#held;
       this.#attempts += 1;
     }
-    const batch = this.#lanes.batch(this.#mine, this.#sent, BATCH_ENTRIES_MAX);
+    const batch = this.#lanes.batch(this.#local, this.#sent, BATCH_ENTRIES_MAX);
     const message: LaneMessage = {
       batch,
-      held: this.#lanes.lengthOf(this.#theirs),
-      again: this.#again,
+      held: this.#lanes.lengthOf(this.#remote),
+      again: this.#needsResend,
       wants: isRetry,
-      asked: this.#asked,
-      answers: batch.isWhole ? this.#asks : 0,
+      asked: this.#syncRequested,
+      answers: batch.isWhole ? this.#peerSyncRequested : 0,
       atMs: nowMs,
-      echoMs: this.#heard === undefined ? null : this.#heard.theirMs + nowMs - this.#heard.atMs,
+      echoMs:
+        this.#lastReceived === undefined
+          ? null
+          : this.#lastReceived.remoteMs + nowMs - this.#lastReceived.atMs,
     };
     this.#sent += batch.entries.length;
     this.#promised = Math.max(this.#promised, batch.promise);
-    this.#owes = false;
-    this.#again = false;
+    this.#mustRespond = false;
+    this.#needsResend = false;
     this.#isUrgent &&= !batch.isWhole;
-    this.#newsSinceMs = undefined;
+    this.#dirtySinceMs = undefined;
     this.#sentMs = nowMs;
-    if (this.#lacks()) this.#waitsSinceMs ??= nowMs;
+    if (this.#isAwaitingPeer()) this.#waitsSinceMs ??= nowMs;
     return message;
   }
 
   receive(message: LaneMessage, nowMs: number): void {
     const { batch, held, again, wants, asked, answers, atMs, echoMs } = message;
-    if (echoMs !== null) this.#roundTrip.measured(nowMs - echoMs);
-    this.#heard = { theirMs: atMs, atMs: nowMs };
+    if (echoMs !== null) this.#roundTrip.addSample(nowMs - echoMs);
+    this.#lastReceived = { remoteMs: atMs, atMs: nowMs };
     this.#held = Math.min(Math.max(this.#held, held), this.#lanes.length);
     this.#sent = again ? this.#held : Math.max(this.#sent, this.#held);
-    if (asked > this.#asks) {
-      this.#asks = asked;
+    if (asked > this.#peerSyncRequested) {
+      this.#peerSyncRequested = asked;
       this.#isUrgent = true;
     }
-    const isTaken = this.#lanes.take(this.#theirs, batch);
-    if (isTaken) this.#answered = Math.max(this.#answered, answers);
-    else this.#again = true;
-    this.#owes ||= !isTaken || wants || batch.entries.length > 0;
-    this.#waitsSinceMs = this.#lacks() ? nowMs : undefined;
+    const isMerged = this.#lanes.merge(this.#remote, batch);
+    if (isMerged) this.#syncCompleted = Math.max(this.#syncCompleted, answers);
+    else this.#needsResend = true;
+    this.#mustRespond ||= !isMerged || wants || batch.entries.length > 0;
+    this.#waitsSinceMs = this.#isAwaitingPeer() ? nowMs : undefined;
     this.#attempts = 0;
   }
 
   /**
-   * One of the two has lost its memory, so the link starts again.
+   * Resets the link after either side has restarted.
    *
-   * @param held Entries that the peer has of this node's lane.
+   * @param held Number of local entries that the peer has.
    */
   restart(held: number): void {
     this.#held = held;
     this.#sent = held;
     this.#promised = 0;
-    this.#asks = 0;
+    this.#peerSyncRequested = 0;
     this.#waitsSinceMs = undefined;
     this.#attempts = 0;
-    this.#heard = undefined;
+    this.#lastReceived = undefined;
   }
 
-  /** How long to wait for what is lacking: the peer answers within a period of hearing the question. */
-  #patienceMs(): number {
-    const ms = 2 * this.#periodMs + this.#roundTrip.boundMs * 2 ** this.#attempts;
+  /** Returns the retransmission timeout, allowing for the peer's batching delay. */
+  #timeoutMs(): number {
+    const ms = 2 * this.#periodMs + this.#roundTrip.timeoutMs * 2 ** this.#attempts;
     return Math.min(ms, 2 * this.#periodMs + RETRY_MS_MAX);
   }
 
-  #hasNews(): boolean {
+  #hasUpdates(): boolean {
     const { length, top } = this.#lanes;
-    // An incomplete node can promise no more than before, and a repeated promise is no news.
-    const promise = Math.min(top, this.#lanes.promiseOf(this.#mine));
-    return this.#owes || this.#sent < length || this.#promised < promise;
+    // A recovering node cannot raise its promise, and an unchanged promise need not be sent.
+    const promise = Math.min(top, this.#lanes.promiseOf(this.#local));
+    return this.#mustRespond || this.#sent < length || this.#promised < promise;
   }
 
-  /**
-   * Whether it lacks something that only the peer can send: an acknowledgement, a promise, or an
-   * answer.
-   */
-  #lacks(): boolean {
+  /** Returns whether an acknowledgment, promise or sync response from the peer is outstanding. */
+  #isAwaitingPeer(): boolean {
     const { length, top } = this.#lanes;
     return (
       this.#held < length ||
-      this.#lanes.promiseOf(this.#theirs) < top ||
-      this.#answered < this.#asked
+      this.#lanes.promiseOf(this.#remote) < top ||
+      this.#syncCompleted < this.#syncRequested
     );
   }
 }

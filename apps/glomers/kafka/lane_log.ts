@@ -1,76 +1,75 @@
 /**
- * Logs to which several nodes append at once, in one order that no single node decides. Each node
- * has a lane: a sequence to which only it appends. It numbers its entries with a Lamport clock
- * (Lamport 1978, "Time, Clocks, and the Ordering of Events in a Distributed System"), so slot and
- * lane give a unique offset, and offsets in one lane ascend.
+ * Multi-writer logs with a leaderless total order. Each node appends only to its own lane and
+ * assigns each entry a slot from a Lamport clock (Lamport 1978, "Time, Clocks, and the Ordering of
+ * Events in a Distributed System"). Slot and lane together form a unique offset that increases
+ * within the lane.
  *
- * A node may show entries up to its watermark: the slot up to which it has all entries of all
- * lanes, and will get no more. For this nodes make promises: after promising a slot a node only
- * uses later ones. A node that receives a slot also uses later ones, so promises cost nothing. So
- * polls show the same sequence at every node, and no entry is ever inserted below one that was
- * shown.
+ * Entries become visible up to the watermark: the slot up to which all lanes are known to be
+ * complete. To advance it, each node promises to use only slots above a given one, which its
+ * Lamport clock guarantees anyway. Polls therefore return the same sequence on every node, and no
+ * entry is ever inserted below a visible one.
  *
  * @module
  */
 import { KeyLogs } from "./logs.ts";
 
-/** A record, or a commit of an offset. */
+/** A record (`r`) or an offset commit (`c`). */
 export type LaneEntry =
   | readonly [kind: "r", slot: number, key: string, message: unknown]
   | readonly [kind: "c", slot: number, key: string, offset: number];
 
 /** Consecutive entries of a lane. */
 export interface LaneBatch {
-  /** The index of the first of them in the lane. */
+  /** Lane index of the first entry. */
   readonly base: number;
   readonly entries: readonly LaneEntry[];
-  /** All entries of the lane with at most this slot are these or lie before them. */
+  /** The lane has no entries at or below this slot after this batch. */
   readonly promise: number;
-  /** Whether the lane ends here. */
+  /** Whether the batch reaches the end of the lane. */
   readonly isWhole: boolean;
 }
 
 /**
- * More entries than a node can have kept to itself: a million in a second, for an hour. Offsets
- * stay exact for a hundred thousand such deaths of twenty nodes.
+ * Slots to skip after a restart: more than an hour of unreplicated entries at a million per second.
+ * Offsets remain safe integers for 100,000 restarts in a 20-node cluster.
  */
-export const FORGOTTEN_MAX = 2 ** 32;
+export const RESTART_SLOT_GAP = 2 ** 32;
 
 interface Lane {
   readonly entries: LaneEntry[];
   promise: number;
-  shown: number;
+  visible: number;
 }
 
 export class LaneLog {
-  /** The part that polls and listings may show. */
+  /** The records and commits that are visible to clients. */
   readonly logs = new KeyLogs();
   readonly #lanes: readonly Lane[];
-  readonly #mine: number;
-  readonly #showsOnlyHeld: boolean;
-  /** Until then it may have forgotten entries of its own lane. */
+  readonly #local: number;
+  readonly #replicatedOnly: boolean;
+  /** Whether recovery has finished. Until then, entries of the local lane may be missing. */
   #isComplete = false;
   #clock = 0;
   #top = 0;
-  /** How many entries of its own lane all nodes have. */
-  #held = 0;
-  /** Its own records that are not shown yet: key -> the greatest offset. */
+  /** Number of local entries that all nodes have. */
+  #replicated = 0;
+  /** Highest offset sent locally, by key, including records that are not yet visible. */
   readonly #sent = new Map<string, number>();
-  /** Of its own commits that all nodes have: key -> the greatest offset. */
-  readonly #heldCommits = new Map<string, number>();
+  /** Highest fully replicated local commit, by key. */
+  readonly #replicatedCommits = new Map<string, number>();
 
   /**
-   * @param mine The lane of this node, from 0 to `lanes` - 1.
-   * @param showsOnlyHeld Its own entries are shown only when all nodes have them, so no entry that
-   * was shown can be lost with this node.
+   * @param local Index of this node's lane, from 0 to `lanes` - 1.
+   * @param replicatedOnly Hides local entries until all nodes have them, so that a crash cannot
+   *   lose a visible entry.
    */
-  constructor(lanes: number, mine: number, showsOnlyHeld: boolean) {
-    this.#lanes = Array.from({ length: lanes }, () => ({ entries: [], promise: 0, shown: 0 }));
-    this.#mine = mine;
-    this.#showsOnlyHeld = showsOnlyHeld;
+  constructor(lanes: number, local: number, replicatedOnly: boolean) {
+    this.#lanes = Array.from({ length: lanes }, () => ({ entries: [], promise: 0, visible: 0 }));
+    this.#local = local;
+    this.#replicatedOnly = replicatedOnly;
   }
 
-  /** The greatest known slot of an entry. */
+  /** Highest slot of any known entry. */
   get top(): number {
     return this.#top;
   }
@@ -80,51 +79,52 @@ export class LaneLog {
   }
 
   get length(): number {
-    return this.lengthOf(this.#mine);
+    return this.lengthOf(this.#local);
   }
 
   lengthOf(lane: number): number {
     return this.#lanes[lane]!.entries.length;
   }
 
-  /** Up to which slot all entries of a lane are known. */
+  /** Returns the slot up to which a lane is known to be complete. */
   promiseOf(lane: number): number {
-    return lane === this.#mine && this.#isComplete ? this.#clock : this.#lanes[lane]!.promise;
+    return lane === this.#local && this.#isComplete ? this.#clock : this.#lanes[lane]!.promise;
   }
 
   /**
-   * All other nodes have sent what they know of its own lane: it may append from now on.
+   * Ends recovery and allows appends. Call this once every peer has sent its copy of the local
+   * lane.
    *
-   * @param hasForgotten It may have shown entries of its own that no node knows any more. They are
-   * lost, but new ones must not get their offsets.
+   * @param mayHaveLostEntries Whether an earlier generation may have assigned offsets that no node
+   *   remembers. They must not be reused.
    */
-  complete(hasForgotten: boolean): void {
+  complete(mayHaveLostEntries: boolean): void {
     this.#isComplete = true;
-    if (hasForgotten) this.#clock += FORGOTTEN_MAX;
-    this.#show();
+    if (mayHaveLostEntries) this.#clock += RESTART_SLOT_GAP;
+    this.#advanceWatermark();
   }
 
-  /** Appends a record to its own lane; returns its offset. */
+  /** Appends a record to the local lane and returns its offset. */
   send(key: string, message: unknown): number {
     this.#append(["r", this.#clock + 1, key, message]);
-    const offset = this.#offsetOf(this.#clock, this.#mine);
+    const offset = this.#offsetOf(this.#clock, this.#local);
     this.#sent.set(key, offset);
-    this.#show();
+    this.#advanceWatermark();
     return offset;
   }
 
   commit(key: string, offset: number): void {
     this.#append(["c", this.#clock + 1, key, offset]);
-    if (!this.#showsOnlyHeld) this.logs.commit(key, offset);
-    this.#show();
+    if (!this.#replicatedOnly) this.logs.commit(key, offset);
+    this.#advanceWatermark();
   }
 
   /** Whether a commit of this offset would change nothing. */
   isCommitted(key: string, offset: number): boolean {
-    // Commits of another node may not have reached all nodes.
+    // Another node's commit may not be fully replicated, so only local ones count in that mode.
     return (
       offset <=
-      (this.#showsOnlyHeld ? (this.#heldCommits.get(key) ?? -1) : this.logs.committed(key))
+      (this.#replicatedOnly ? (this.#replicatedCommits.get(key) ?? -1) : this.logs.committed(key))
     );
   }
 
@@ -133,80 +133,80 @@ export class LaneLog {
     return this.logs.reaches(key, offset) || offset <= (this.#sent.get(key) ?? -1);
   }
 
-  batch(lane: number, base: number, most: number): LaneBatch {
+  batch(lane: number, base: number, limit: number): LaneBatch {
     const all = this.#lanes[lane]!.entries;
-    const entries = all.slice(base, base + most);
+    const entries = all.slice(base, base + limit);
     const isWhole = base + entries.length >= all.length;
     const promise = isWhole ? this.promiseOf(lane) : (entries.at(-1)?.[1] ?? 0);
     return { base, entries, promise, isWhole };
   }
 
-  /** Adds entries of a lane. Returns false, and adds nothing, when earlier entries are missing. */
-  take(lane: number, { base, entries, promise }: LaneBatch): boolean {
-    const { entries: mine } = this.#lanes[lane]!;
-    if (base > mine.length) return false;
-    for (const entry of entries.slice(mine.length - base)) {
-      mine.push(entry);
+  /** Merges a batch into a lane. Returns false without merging if earlier entries are missing. */
+  merge(lane: number, { base, entries, promise }: LaneBatch): boolean {
+    const { entries: existing } = this.#lanes[lane]!;
+    if (base > existing.length) return false;
+    for (const entry of entries.slice(existing.length - base)) {
+      existing.push(entry);
       this.#top = Math.max(this.#top, entry[1]);
-      const isShown = lane !== this.#mine || !this.#showsOnlyHeld;
-      if (entry[0] === "c" && isShown) this.logs.commit(entry[2], entry[3]);
+      const isVisible = lane !== this.#local || !this.#replicatedOnly;
+      if (entry[0] === "c" && isVisible) this.logs.commit(entry[2], entry[3]);
     }
     this.#lanes[lane]!.promise = Math.max(this.#lanes[lane]!.promise, promise);
     this.#clock = Math.max(this.#clock, this.#top, promise);
-    this.#show();
+    this.#advanceWatermark();
     return true;
   }
 
-  /** All nodes have this many entries of its own lane. */
-  hold(count: number): void {
-    if (count <= this.#held) return;
-    const newly = this.#lanes[this.#mine]!.entries.slice(this.#held, count);
-    this.#held = count;
+  /** Records that all nodes have the first `count` local entries. */
+  markReplicated(count: number): void {
+    if (count <= this.#replicated) return;
+    const newly = this.#lanes[this.#local]!.entries.slice(this.#replicated, count);
+    this.#replicated = count;
     for (const [kind, , key, offset] of newly) {
       if (kind !== "c") continue;
       this.logs.commit(key, offset);
-      this.#heldCommits.set(key, Math.max(offset, this.#heldCommits.get(key) ?? -1));
+      this.#replicatedCommits.set(key, Math.max(offset, this.#replicatedCommits.get(key) ?? -1));
     }
-    this.#show();
+    this.#advanceWatermark();
   }
 
   #append(entry: LaneEntry): void {
     this.#clock = entry[1];
     this.#top = entry[1];
-    this.#lanes[this.#mine]!.entries.push(entry);
+    this.#lanes[this.#local]!.entries.push(entry);
   }
 
   #offsetOf(slot: number, lane: number): number {
     return slot * this.#lanes.length + lane;
   }
 
-  #shownOfMine(): number {
-    const { entries } = this.#lanes[this.#mine]!;
-    const open = this.#showsOnlyHeld ? entries[this.#held] : undefined;
-    const known = this.promiseOf(this.#mine);
-    return open === undefined ? known : Math.min(known, open[1] - 1);
+  #localWatermark(): number {
+    const { entries } = this.#lanes[this.#local]!;
+    const firstPending = this.#replicatedOnly ? entries[this.#replicated] : undefined;
+    const known = this.promiseOf(this.#local);
+    return firstPending === undefined ? known : Math.min(known, firstPending[1] - 1);
   }
 
   #watermark(): number {
-    let watermark = this.#shownOfMine();
+    let watermark = this.#localWatermark();
     for (const [index, { promise }] of this.#lanes.entries())
-      if (index !== this.#mine) watermark = Math.min(watermark, promise);
+      if (index !== this.#local) watermark = Math.min(watermark, promise);
     return watermark;
   }
 
-  #show(): void {
+  #advanceWatermark(): void {
     const watermark = this.#watermark();
     for (;;) {
       let next: Lane | undefined;
       let at = 0;
       for (const [index, lane] of this.#lanes.entries()) {
-        const slot = lane.entries[lane.shown]?.[1] ?? Infinity;
-        if (slot > watermark || slot >= (next?.entries[next.shown]![1] ?? Infinity)) continue;
+        const slot = lane.entries[lane.visible]?.[1] ?? Infinity;
+        if (slot > watermark || slot >= (next?.entries[next.visible]![1] ?? Infinity)) continue;
         next = lane;
         at = index;
       }
       if (next === undefined) return;
-      const [kind, slot, key, message] = next.entries[next.shown++]!;
+      const [kind, slot, key, message] = next.entries[next.visible++]!;
       if (kind === "r") this.logs.put(key, this.#offsetOf(slot, at), message);
     }
   }

@@ -1,8 +1,7 @@
 /**
- * The connection to a peer of a node with lanes, also after one of them has lost its memory. A node
- * that starts asks each peer for all that it has, including the node's own lane, page by page, and
- * takes part only then. Messages name the sessions of both ends, so that none of an earlier
- * incarnation counts: two records can never get the same offset.
+ * Session and recovery handling for one peer. On startup a node pulls all lanes, including its own,
+ * from every peer before serving requests. Messages carry both session ids, so those of earlier
+ * generations are ignored and no offset is assigned twice.
  *
  * @module
  */
@@ -15,43 +14,46 @@ import type { LaneBatch, LaneLog } from "./lane_log.ts";
 export const LANES = "lanes";
 export const LANES_PULL = "lanes_pull";
 const LANES_PULLED = "lanes_pulled";
-export const LANES_STRANGER = "lanes_stranger";
+export const LANES_UNKNOWN_SESSION = "lanes_stranger";
 
-/** Names of sessions: two lives of a node draw the same one less often than memory fails. */
+/** Range of random session ids, large enough to make collisions negligible. */
 const SESSIONS = 2 ** 48;
 
-/** A page of 100 kB. */
-export const PAGE_ENTRIES_MAX = 1000;
+/** Maximum entries per page, about 100 kB. */
+const PAGE_ENTRIES_MAX = 1000;
 
 /**
- * Before a page is requested again. Short at first, because without a journal entries are lost if
- * their only holder dies before it has sent them; doubled each time.
+ * Initial retry delay for a pull, doubled on each attempt. It is short because, without a journal,
+ * entries are lost if their only holder dies before recovery.
  */
 const PULL_MS_MIN = 100;
 const PULL_MS_MAX = 1600;
 
-/** After this the answer counts as lost. */
-const ANSWER_MS_MAX = 5000;
+/** Timeout for a pull request. */
+const PULL_TIMEOUT_MS = 5000;
 
-/** Before another attempt, also when the peer refuses at once. */
+/** Delay after a failed pull, which avoids a busy loop if the peer rejects it immediately. */
 const PULL_PAUSE_MS = 20;
 
-/** Lives of a peer that are remembered. A message that is delayed by more restarts than that is none. */
+/**
+ * Number of past peer sessions to remember. No message is expected to be delayed across more
+ * restarts.
+ */
 const PAST_MAX = 1000;
 
-/** A batch on its way, with the sessions of both ends. */
-export interface Sealed extends LaneMessage {
+/** A lane message with the session ids of its sender and receiver. */
+export interface SessionMessage extends LaneMessage {
   readonly from: number;
   readonly to: number;
 }
 
 export interface Pull {
   readonly session: number;
-  /** By lane: entries that the requester has. */
+  /** Number of entries that the requester has, by lane. */
   readonly has: readonly number[];
 }
 
-interface Pulled {
+interface PullResponse {
   readonly session: number;
   readonly parts: readonly (readonly [lane: number, batch: LaneBatch])[];
   /** Entries of the requester's lane that the responder has. */
@@ -65,41 +67,41 @@ export interface PeerOptions {
   readonly lanes: LaneLog;
   readonly peer: string;
   readonly periodMs: number;
-  /** Makes lasting what the lanes hold: it comes before each word about that. */
+  /** Persists the lanes. Called before any message that reports their contents. */
   readonly save: () => void;
-  /** Called when a message has changed something. */
-  readonly changed: () => void;
+  /** Called after a message may have changed the lanes. */
+  readonly onChange: () => void;
 }
 
 export class LanePeer {
   readonly link: LaneLink;
   readonly #options: PeerOptions;
-  readonly #mine: number;
-  readonly #theirs: number;
+  readonly #local: number;
+  readonly #remote: number;
   #session: number;
-  #theirSession: number | undefined;
+  #remoteSession: number | undefined;
   readonly #past = new Set<number>();
   #isJoined = false;
   #joined: () => void = () => {};
-  #wasHere = false;
+  #wasKnown = false;
   #dueMs = Infinity;
   #cancel: Cancel = () => {};
 
   constructor(options: PeerOptions) {
     this.#options = options;
     const { node, lanes, peer, periodMs } = options;
-    this.#mine = node.ids.indexOf(node.id);
-    this.#theirs = node.ids.indexOf(peer);
+    this.#local = node.ids.indexOf(node.id);
+    this.#remote = node.ids.indexOf(peer);
     this.#session = this.#newSession();
-    this.link = new LaneLink({ lanes, mine: this.#mine, theirs: this.#theirs, periodMs });
+    this.link = new LaneLink({ lanes, local: this.#local, remote: this.#remote, periodMs });
   }
 
-  /** Whether the peer has known this node in an earlier session. */
-  get wasHere(): boolean {
-    return this.#wasHere;
+  /** Whether the peer knew an earlier session of this node. */
+  get wasKnown(): boolean {
+    return this.#wasKnown;
   }
 
-  /** Requests all that the peer has, page by page. */
+  /** Pulls all of the peer's entries, page by page. */
   async join(): Promise<void> {
     const { node } = this.#options;
     const session = this.#session;
@@ -107,52 +109,52 @@ export class LanePeer {
     this.#isJoined = false;
     this.#joined = resolve;
     for (let waitMs = PULL_MS_MIN; ; waitMs = Math.min(2 * waitMs, PULL_MS_MAX)) {
-      // Whatever answer comes first is good, also a late one to an earlier attempt.
+      // Accept the first response, even a late one to an earlier attempt.
       await Promise.race([joined, this.#pull(session), node.sleep(waitMs)]);
       if (this.#isJoined || session !== this.#session) return;
     }
   }
 
-  /** Answers a request for all that is here; `undefined` when the session has ended. */
-  answer({ session, has }: Pull): (Pulled & Content) | undefined {
+  /** Returns the next page for a pull, or `undefined` if the requester's session is superseded. */
+  handlePull({ session, has }: Pull): (PullResponse & Content) | undefined {
     if (this.#past.has(session)) return undefined;
     const { lanes, save } = this.#options;
     save();
-    if (session !== this.#theirSession) {
-      this.#forget(this.#theirSession);
-      this.#theirSession = session;
-      this.link.restart(has[this.#mine]!);
+    if (session !== this.#remoteSession) {
+      this.#retireSession(this.#remoteSession);
+      this.#remoteSession = session;
+      this.link.restart(has[this.#local]!);
     }
-    let room = PAGE_ENTRIES_MAX;
+    let remaining = PAGE_ENTRIES_MAX;
     const parts = has.map((base, lane) => {
-      const batch = lanes.batch(lane, base, room);
-      room -= batch.entries.length;
+      const batch = lanes.batch(lane, base, remaining);
+      remaining -= batch.entries.length;
       return [lane, batch] as const;
     });
-    const held = lanes.lengthOf(this.#theirs);
+    const held = lanes.lengthOf(this.#remote);
     const isKnown = this.#past.size > 0;
     return { type: LANES_PULLED, session: this.#session, parts, held, isKnown };
   }
 
-  /** Returns false when the session of the sender is unknown. */
-  receive(message: Sealed): boolean {
+  /** Handles a lane message. Returns false if the sender's session is unknown. */
+  receive(message: SessionMessage): boolean {
     if (message.to !== this.#session || !this.#isJoined) return true;
-    if (message.from !== this.#theirSession) return false;
-    const { node, changed } = this.#options;
+    if (message.from !== this.#remoteSession) return false;
+    const { node, onChange } = this.#options;
     this.link.receive(message, node.now());
-    changed();
+    onChange();
     return true;
   }
 
-  /** The peer does not know this session. */
-  async refused(session: number): Promise<void> {
+  /** Rejoins with a new session after the peer rejected the current one. */
+  async handleRejection(session: number): Promise<void> {
     if (session !== this.#session || !this.#isJoined) return;
     this.#session = this.#newSession();
     await this.join();
   }
 
-  /** Sends what is due, and sees to it that what is due later is sent then. */
-  attend(): void {
+  /** Sends a message if one is due and schedules the next. */
+  flush(): void {
     const { node, peer, save } = this.#options;
     if (!this.#isJoined) return;
     const nowMs = node.now();
@@ -160,8 +162,8 @@ export class LanePeer {
     if (dueMs <= nowMs) {
       save();
       const message: LaneMessage = this.link.compose(nowMs);
-      const sealed = { ...message, from: this.#session, to: this.#theirSession };
-      node.send(peer, { type: LANES, ...sealed });
+      const envelope = { ...message, from: this.#session, to: this.#remoteSession };
+      node.send(peer, { type: LANES, ...envelope });
       dueMs = this.link.dueMs(nowMs);
     }
     if (dueMs === this.#dueMs) return;
@@ -170,19 +172,23 @@ export class LanePeer {
     if (dueMs === Infinity) return;
     this.#cancel = node.after(dueMs - nowMs, () => {
       this.#dueMs = Infinity;
-      this.attend();
+      this.flush();
     });
   }
 
   async #pull(session: number): Promise<void> {
-    const { node, peer, save, changed } = this.#options;
-    for (let isWhole = false; !isWhole;) {
+    const { node, peer, save, onChange } = this.#options;
+    for (let isLast = false; !isLast;) {
       save();
-      const pull: Pull = { session, has: this.#has() };
+      const pull: Pull = { session, has: this.#laneLengths() };
       try {
-        const page = await node.rpc<Pulled>(peer, { type: LANES_PULL, ...pull }, ANSWER_MS_MAX);
+        const page = await node.rpc<PullResponse>(
+          peer,
+          { type: LANES_PULL, ...pull },
+          PULL_TIMEOUT_MS,
+        );
         if (this.#isJoined || session !== this.#session) return;
-        isWhole = this.#take(page);
+        isLast = this.#mergePage(page);
       } catch (error) {
         if (!node.isError(error)) throw error;
         await node.sleep(PULL_PAUSE_MS);
@@ -191,26 +197,26 @@ export class LanePeer {
     }
     this.#isJoined = true;
     this.#joined();
-    changed();
+    onChange();
   }
 
-  #has(): readonly number[] {
+  #laneLengths(): readonly number[] {
     const { node, lanes } = this.#options;
     return node.ids.map((_, lane) => lanes.lengthOf(lane));
   }
 
-  /** Returns whether this was the last page. */
-  #take({ session, parts, held, isKnown }: Pulled): boolean {
+  /** Merges a page and returns whether it was the last. */
+  #mergePage({ session, parts, held, isKnown }: PullResponse): boolean {
     const { lanes } = this.#options;
-    const isWhole = parts.every(([lane, batch]) => lanes.take(lane, batch) && batch.isWhole);
-    if (!isWhole) return false;
-    this.#theirSession = session;
-    this.#wasHere = isKnown;
+    const isLast = parts.every(([lane, batch]) => lanes.merge(lane, batch) && batch.isWhole);
+    if (!isLast) return false;
+    this.#remoteSession = session;
+    this.#wasKnown = isKnown;
     this.link.restart(held);
     return true;
   }
 
-  #forget(session: number | undefined): void {
+  #retireSession(session: number | undefined): void {
     if (session === undefined) return;
     this.#past.add(session);
     const [oldest] = this.#past;

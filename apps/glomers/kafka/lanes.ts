@@ -1,71 +1,67 @@
 /**
- * Kafka on any number of nodes without a store (challenge 5c). Each node appends to a lane of its
- * own at once, whatever the state of the others, and sends it to them in batches (lane_log.ts,
- * lane_link.ts).
+ * Multi-node Kafka without an external store (challenge 5c). Each node appends to its own lane
+ * without coordination and replicates it in batches (see lane_log.ts and lane_link.ts).
  *
  * ```text
- * --ack local     a send or commit is acknowledged when this node has it [the default]
- * --ack all       ... when all nodes have it, and on their disks
- * --period-ms N   between two messages to a peer; 0: no batches [50, with all 20]
- * --list all      list_committed_offsets asks all nodes [the default with --ack local]
- * --list local    ... answers what this node knows [the default with --ack all]
+ * --ack local     acknowledge sends and commits immediately (default)
+ * --ack all       acknowledge once every node has persisted them
+ * --period-ms N   batching interval per peer; 0 disables it (default: 50, or 20 with --ack all)
+ * --list all      list_committed_offsets queries all nodes (default with --ack local)
+ * --list local    list_committed_offsets uses local state (default with --ack all)
  * ```
  *
- * Reads must overlap with writes: the nodes that acknowledge a commit and the nodes that are asked
- * for it have one in common. So with `local` commits are cheap and listings ask, with `all` it is
- * the other way round (Gifford 1979, "Weighted Voting for Replicated Data").
+ * Read and write quorums must overlap (Gifford 1979, "Weighted Voting for Replicated Data"), so
+ * either commits or listings have to contact all nodes.
  *
- * Guarantees under faults:
- * - A node is cut off, paused or dead: no node's polls show anything newer than the last contact
- *   with all. With `local` sends, polls and commits continue, and listings are refused
- *   (temporarily-unavailable). With `all` sends and commits wait, and listings continue.
- * - A node is killed: with `local` it loses what it had acknowledged and not sent, but the offsets
- *   are not used again. With `all` nothing is lost, even when all are killed, because each writes
- *   its entries to its disk before it acknowledges them: a batch at a time, so a slow fsync delays
- *   a batch and not each request. (Without a persistent disk nothing is lost as long as some node
- *   has all that the others have forgotten.) It takes part again when every other node has sent it
- *   what it has, and refuses requests until then.
- * - `--ack local --list local`: everything always continues, and a listing may lack what was just
- *   acknowledged at another node.
+ * Behavior under faults:
+ *
+ * - While any node is unreachable, polls return no new records. With `--ack local`, sends, polls
+ *   and commits continue, and listings fail with temporarily-unavailable. With `--ack all`, sends
+ *   and commits block, and listings continue.
+ * - With `--ack local`, a killed node loses acknowledged but unsent entries; their offsets are not
+ *   reused. With `--ack all`, nothing is lost even if all nodes are killed, at the cost of one
+ *   fsync per batch. Without a persistent disk, one node must retain a full copy. A restarted node
+ *   serves no requests until it has recovered from every peer.
+ * - With `--ack local --list local`, all operations stay available, but listings may be stale.
  *
  * @module
  */
 import type { Node } from "../../../robots/node/node.ts";
 import { LaneJournal } from "./lane_journal.ts";
 import { LaneLog } from "./lane_log.ts";
-import { LANES, LANES_PULL, LANES_STRANGER, LanePeer } from "./lane_peer.ts";
-import type { Pull, Sealed } from "./lane_peer.ts";
+import { LANES, LANES_PULL, LANES_UNKNOWN_SESSION, LanePeer } from "./lane_peer.ts";
+import type { Pull, SessionMessage } from "./lane_peer.ts";
 import type { LogService } from "./requests.ts";
-import { committedTooMuch, serveLogs } from "./requests.ts";
-import { oneOf, optionsOf, wholeNumber } from "../../../robots/node/options.ts";
+import { commitPastEndError, serveLogs } from "./requests.ts";
+import { oneOf, parseOptions, integerOption } from "../../../robots/node/options.ts";
 
-/** Batches that are further apart are no way to replicate. */
+/** Longer periods are too slow for useful replication. */
 const PERIOD_MS_MAX = 5000;
 
-/** The default, because 0 is a valid period. */
-const UNCHOSEN = -1;
+/** Sentinel for an unset period, since 0 is a valid value. */
+const UNSET = -1;
 
-/** With `--ack local` no request waits for a batch; with `all` each send does. */
+/** Default periods. `--ack all` uses a shorter one because every send waits for a batch. */
 const PERIOD_MS = { local: 50, all: 20 } as const;
 
 const OPTIONS = {
-  ack: oneOf(["local", "all"], "who must have what is acknowledged"),
-  list: oneOf(["as fits", "all", "local"], "who is asked for committed offsets"),
-  "period-ms": wholeNumber(
-    UNCHOSEN,
+  ack: oneOf(["local", "all"], "nodes that must have a write before it is acknowledged"),
+  list: oneOf(["auto", "all", "local"], "nodes to query for committed offsets"),
+  "period-ms": integerOption(
+    UNSET,
     0,
     PERIOD_MS_MAX,
-    "between two messages to a peer, 50 with local, 20 with all",
+    "batching interval per peer: 50 with --ack local, 20 with --ack all",
   ),
 };
 
-/** For a listing that asks: two round trips at 100 ms a hop with a lost message in between. */
+/** Timeout for querying all nodes: two round trips at 100 ms per hop, plus one retransmission. */
 const LISTING_MS_MAX = 1500;
 
-/** For a request to a node that has just been started: clients give up a second later. */
+/** How long a request may wait for recovery; one second less than the client timeout. */
 const JOINING_MS_MAX = 4000;
 
-/** Sends and commits that wait for the other nodes; more are refused. */
+/** Maximum number of sends and commits waiting for replication. */
 const WAITING_MAX = 100_000;
 
 /** A request that waits until `isDone`. */
@@ -75,64 +71,66 @@ interface Waiting {
 }
 
 export default (node: Node): void => {
-  const { ack, list, "period-ms": chosenMs } = optionsOf(node.args, OPTIONS);
-  const periodMs = chosenMs === UNCHOSEN ? PERIOD_MS[ack] : chosenMs;
-  const asksAll = list === "as fits" ? ack === "local" : list === "all";
+  const { ack, list, "period-ms": chosenMs } = parseOptions(node.args, OPTIONS);
+  const periodMs = chosenMs === UNSET ? PERIOD_MS[ack] : chosenMs;
+  const queriesAll = list === "auto" ? ack === "local" : list === "all";
   const lanes = new LaneLog(node.ids.length, node.ids.indexOf(node.id), ack === "all");
   const journal = ack === "all" ? new LaneJournal(node.disk, lanes) : undefined;
   const save = (): void => journal?.save();
-  /** In the order in which they will be done. */
+  /** Pending writes in completion order. */
   const writers: Waiting[] = [];
   const listers = new Set<Waiting>();
 
-  const attend = (): void => {
-    for (const peer of peers.values()) peer.attend();
+  const flushPeers = (): void => {
+    for (const peer of peers.values()) peer.flush();
   };
   /** Must be called after every change. */
-  const changed = (): void => {
-    // A single node never sends a batch, so its disk takes the place of the other nodes.
+  const onChange = (): void => {
+    // A single node never sends a batch, which normally triggers the save.
     if (links.length === 0) save();
-    lanes.hold(heldByAll());
+    lanes.markReplicated(replicatedCount());
     let done = 0;
     while (writers[done]?.isDone() === true) writers[done++]!.resolve();
     writers.splice(0, done);
     for (const lister of listers) if (lister.isDone()) lister.resolve();
-    attend();
+    flushPeers();
   };
   const peers = new Map(
-    node.peers.map((peer) => [peer, new LanePeer({ node, lanes, peer, periodMs, save, changed })]),
+    node.peers.map((peer) => [peer, new LanePeer({ node, lanes, peer, periodMs, save, onChange })]),
   );
   const joiners = [...peers.values()];
   const links = joiners.map(({ link }) => link);
-  const heldByAll = (): number => Math.min(lanes.length, ...links.map(({ held }) => held));
-  // A single node gets no message that would show what was on its disk.
-  changed();
+  const replicatedCount = (): number => Math.min(lanes.length, ...links.map(({ held }) => held));
+  // Expose restored entries now, since a single node receives no message that would trigger this.
+  onChange();
 
   const joinAll = async (): Promise<void> => {
     await Promise.all(joiners.map((peer) => peer.join()));
-    lanes.complete(joiners.some(({ wasHere }) => wasHere));
-    // Only now can it promise what peers may be waiting for.
-    changed();
+    lanes.complete(joiners.some(({ wasKnown }) => wasKnown));
+    // Recovery is complete, so send the promises that peers may be waiting for.
+    onChange();
   };
 
-  const unavailable = (why: string): Error => node.error("temporarily-unavailable", why);
-  /** Resolves when all nodes have what this node has just appended, if that is required. */
-  const acknowledged = (): Promise<void> | undefined => {
-    changed();
+  const unavailable = (reason: string): Error => node.error("temporarily-unavailable", reason);
+  /**
+   * With `--ack all`, returns a promise that resolves when all nodes have the latest local entry.
+   */
+  const awaitReplication = (): Promise<void> | undefined => {
+    onChange();
     const { length } = lanes;
-    if (ack === "local" || heldByAll() >= length) return undefined;
+    if (ack === "local" || replicatedCount() >= length) return undefined;
     return new Promise((resolve) => {
-      writers.push({ isDone: () => heldByAll() >= length, resolve });
+      writers.push({ isDone: () => replicatedCount() >= length, resolve });
     });
   };
-  const mustHaveRoom = (): void => {
-    if (writers.length >= WAITING_MAX) throw unavailable("too many requests wait");
+  const checkCapacity = (): void => {
+    if (writers.length >= WAITING_MAX) throw unavailable("too many pending requests");
   };
-  const allAnswered = (): Promise<void> => {
-    const questions = links.map((link) => ({ link, number: link.ask() }));
+  const syncAll = (): Promise<void> => {
+    const requests = links.map((link) => ({ link, number: link.requestSync() }));
     return new Promise((resolve, reject) => {
       const lister = {
-        isDone: () => questions.every(({ link, number }) => link.answered >= number),
+        isDone: () => requests.every(({ link, number }) => link.syncCompleted >= number),
         resolve: () => {
           listers.delete(lister);
           cancel();
@@ -141,58 +139,63 @@ export default (node: Node): void => {
       };
       const cancel = node.after(LISTING_MS_MAX, () => {
         listers.delete(lister);
-        reject(unavailable("a node does not answer"));
+        reject(unavailable("timed out waiting for a peer"));
       });
       listers.add(lister);
-      changed();
+      onChange();
     });
   };
 
   serveLogs(
     node,
-    joined(node, joinAll(), {
+    afterRecovery(node, joinAll(), {
       send(key, message) {
-        mustHaveRoom();
+        checkCapacity();
         const offset = lanes.send(key, message);
-        return acknowledged()?.then(() => offset) ?? offset;
+        return awaitReplication()?.then(() => offset) ?? offset;
       },
       poll: (offsets) => lanes.logs.poll(offsets),
       commit(offsets) {
-        mustHaveRoom();
+        checkCapacity();
         for (const [key, offset] of offsets)
-          if (!lanes.reaches(key, offset)) throw committedTooMuch(node);
-        const news = [...offsets].filter(([key, offset]) => !lanes.isCommitted(key, offset));
-        for (const [key, offset] of news) lanes.commit(key, offset);
-        return news.length === 0 ? undefined : acknowledged();
+          if (!lanes.reaches(key, offset)) throw commitPastEndError(node);
+        const advancing = [...offsets].filter(([key, offset]) => !lanes.isCommitted(key, offset));
+        for (const [key, offset] of advancing) lanes.commit(key, offset);
+        return advancing.length === 0 ? undefined : awaitReplication();
       },
       committed(keys) {
-        if (!asksAll || links.length === 0) return lanes.logs.committedOf(keys);
+        if (!queriesAll || links.length === 0) return lanes.logs.committedOf(keys);
         const nowMs = node.now();
-        if (links.some((link) => link.isSilent(nowMs))) throw unavailable("a node is not there");
-        return allAnswered().then(() => lanes.logs.committedOf(keys));
+        if (links.some((link) => link.isUnresponsive(nowMs)))
+          throw unavailable("a peer is unreachable");
+        return syncAll().then(() => lanes.logs.committedOf(keys));
       },
     }),
   );
-  node.on<Sealed>(LANES, ({ src, body }) => {
+  node.on<SessionMessage>(LANES, ({ src, body }) => {
     if (peers.get(src)?.receive(body) !== false) return;
-    node.send(src, { type: LANES_STRANGER, session: body.from });
+    node.send(src, { type: LANES_UNKNOWN_SESSION, session: body.from });
   });
-  node.on<Pull>(LANES_PULL, ({ src, body }) => peers.get(src)?.answer(body));
-  node.on<{ session: number }>(LANES_STRANGER, ({ src, body }) =>
-    peers.get(src)?.refused(body.session),
+  node.on<Pull>(LANES_PULL, ({ src, body }) => peers.get(src)?.handlePull(body));
+  node.on<{ session: number }>(LANES_UNKNOWN_SESSION, ({ src, body }) =>
+    peers.get(src)?.handleRejection(body.session),
   );
 };
 
-/** The same for requests that arrive before all peers have answered: they wait. */
-function joined(node: Node, joining: Promise<void>, logs: LogService): LogService {
+/** Wraps a log service so that requests wait until recovery completes. */
+function afterRecovery(node: Node, joining: Promise<void>, logs: LogService): LogService {
   let isReady = false;
-  const waited = async (): Promise<void> => {
+  const waitUntilReady = async (): Promise<void> => {
     const isJoined = joining.then(() => true);
     isReady ||= await Promise.race([isJoined, node.sleep(JOINING_MS_MAX).then(() => false)]);
-    if (!isReady) throw node.error("temporarily-unavailable", "not all nodes were heard of");
+    if (!isReady)
+      throw node.error(
+        "temporarily-unavailable",
+        "recovery is incomplete: not all peers have responded",
+      );
   };
   const whenReady = <T>(action: () => T | Promise<T>): T | Promise<T> =>
-    isReady ? action() : waited().then(action);
+    isReady ? action() : waitUntilReady().then(action);
   return {
     send: (key, message) => whenReady(() => logs.send(key, message)),
     poll: (offsets) => whenReady(() => logs.poll(offsets)),

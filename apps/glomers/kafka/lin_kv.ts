@@ -1,31 +1,31 @@
 /**
- * Kafka on any number of nodes by way of `lin-kv` (challenge 5b). Nodes never exchange messages, so
- * partitions, loss and duplication between them have no effect; acknowledged requests are in the
- * store, so a killed node loses nothing. All requests of a period become one block of a chain in
- * the store (chain_keeper.ts): sends and commits are answered when they are in it, listings when
- * the chain was read to its end. Polls are answered from the node's copy, which is updated in the
- * background.
+ * Multi-node Kafka on `lin-kv` (challenge 5b). Nodes never message each other, so faults between
+ * them have no effect, and acknowledged requests are in the store, so a kill loses nothing. Each
+ * period's requests become one block of a shared log (see chain_replica.ts). Sends and commits wait
+ * for their block, and listings read to the end of the log. Polls use the local copy, which is
+ * refreshed in the background.
  *
  * ```text
- * --period-ms N   between two turns at the store; 0: at once, and polls read the chain to its end
- * [10]
+ * --period-ms N   batching interval (default: 10); with 0, polls also read to the end of the log
  * ```
  *
  * @module
  */
 import type { Node } from "../../../robots/node/node.ts";
-import { ChainKeeper } from "./chain_keeper.ts";
-import { committedTooMuch, serveLogs } from "./requests.ts";
-import { generationName } from "../../../robots/gossip/incarnation_name.ts";
-import { optionsOf, wholeNumber } from "../../../robots/node/options.ts";
+import { ChainReplica } from "./chain_replica.ts";
+import { commitPastEndError, serveLogs } from "./requests.ts";
+import { generationName } from "../../../robots/gossip/generation_name.ts";
+import { parseOptions, integerOption } from "../../../robots/node/options.ts";
 
 const PERIOD_MS_MAX = 5000;
 
-const OPTIONS = { "period-ms": wholeNumber(10, 0, PERIOD_MS_MAX, "between two writes to lin-kv") };
+const OPTIONS = {
+  "period-ms": integerOption(10, 0, PERIOD_MS_MAX, "interval between writes to lin-kv"),
+};
 
 export default (node: Node): void => {
-  const { "period-ms": periodMs } = optionsOf(node.args, OPTIONS);
-  const keeper = new ChainKeeper({
+  const { "period-ms": periodMs } = parseOptions(node.args, OPTIONS);
+  const replica = new ChainReplica({
     store: node.kv("lin-kv"),
     periodMs,
     name: generationName(node),
@@ -34,26 +34,26 @@ export default (node: Node): void => {
     sleep: (ms) => node.sleep(ms),
     isFailure: (caught) => node.isError(caught),
   });
-  const { logs } = keeper.chain;
-  const mustHaveRoom = (): void => {
-    if (keeper.isFull) throw node.error("temporarily-unavailable", "too many requests wait");
+  const { logs } = replica.chain;
+  const checkCapacity = (): void => {
+    if (replica.isFull) throw node.error("temporarily-unavailable", "too many pending requests");
   };
   serveLogs(node, {
     send(key, message) {
-      mustHaveRoom();
-      return keeper.send(key, message);
+      checkCapacity();
+      return replica.send(key, message);
     },
     async poll(offsets) {
-      if (periodMs === 0) await keeper.upToDate();
-      else keeper.want();
+      if (periodMs === 0) await replica.upToDate();
+      else replica.refresh();
       return logs.poll(offsets);
     },
     async commit(offsets) {
-      mustHaveRoom();
-      if (!(await keeper.commit(Object.fromEntries(offsets)))) throw committedTooMuch(node);
+      checkCapacity();
+      if (!(await replica.commit(Object.fromEntries(offsets)))) throw commitPastEndError(node);
     },
     async committed(keys) {
-      await keeper.upToDate();
+      await replica.upToDate();
       return logs.committedOf(keys);
     },
   });

@@ -1,17 +1,16 @@
 /**
- * Logs by key as one node sees them: messages at ascending offsets, with or without gaps, and the
- * committed offset of each log. Offsets are assigned elsewhere.
+ * In-memory logs by key, with a committed offset for each. Offsets increase but may have gaps.
  *
  * @module
  */
 
-/** Messages of a key in one answer: enough for a client that polls now and then. */
-export const POLLED_OF_KEY_MAX = 100;
+/** Maximum messages per key in a poll response. */
+export const POLLED_PER_KEY_MAX = 100;
 
-/** Messages in one answer, which limits its size for a client that polls hundreds of keys. */
+/** Maximum total messages in a poll response, for clients that poll many keys. */
 export const POLLED_MAX = 1000;
 
-/** Key -> pairs of offset and message. */
+/** Maps each key to its `[offset, message]` pairs. */
 export type Polled = Readonly<Record<string, readonly LogPosition[]>>;
 
 export type LogPosition = readonly [offset: number, message: unknown];
@@ -20,7 +19,7 @@ export class KeyLogs {
   readonly #logs = new Map<string, LogPosition[]>();
   readonly #committed = new Map<string, number>();
 
-  /** Puts a message behind all others of its key, without a gap; returns its offset. */
+  /** Appends a message at the key's next offset and returns that offset. */
   append(key: string, message: unknown): number {
     const offset = this.end(key);
     this.put(key, offset, message);
@@ -28,67 +27,64 @@ export class KeyLogs {
   }
 
   /**
-   * Adds a message at an offset above all others of its key.
+   * Appends a message at a given offset.
    *
-   * @throws RangeError when there is one at this offset or a later one, because it may have been
-   * polled.
+   * @throws RangeError if the offset is not past the end of the log, since clients may already have
+   *   polled beyond it.
    */
   put(key: string, offset: number, message: unknown): void {
     const end = this.end(key);
-    if (offset < end)
-      throw new RangeError(
-        `cannot put a message because its offset must be >= ${end}: got ${offset}`,
-      );
+    if (offset < end) throw new RangeError(`offset must be at least ${end}, got ${offset}`);
     const log = this.#logs.get(key);
     if (log === undefined) this.#logs.set(key, [[offset, message]]);
     else log.push([offset, message]);
   }
 
-  /** One above the greatest offset of a key; 0 when there is none. */
+  /** Returns the key's highest offset plus one, or 0 for an empty log. */
   end(key: string): number {
     return (this.#logs.get(key)?.at(-1)?.[0] ?? -1) + 1;
   }
 
-  /** The messages from the given offsets on. Keys without new messages are left out. */
+  /** Returns messages starting at the given offsets. Keys without new messages are omitted. */
   poll(offsets: ReadonlyMap<string, number>): Polled {
     const polled: [string, readonly LogPosition[]][] = [];
-    let room = POLLED_MAX;
+    let remaining = POLLED_MAX;
     for (const [key, from] of offsets) {
       const log = this.#logs.get(key);
       if (log === undefined || log.at(-1)![0] < from) continue;
-      const start = firstFrom(log, from);
-      const places = log.slice(start, start + Math.min(room, POLLED_OF_KEY_MAX));
-      polled.push([key, places]);
-      room -= places.length;
-      if (room === 0) break;
+      const start = lowerBound(log, from);
+      const records = log.slice(start, start + Math.min(remaining, POLLED_PER_KEY_MAX));
+      polled.push([key, records]);
+      remaining -= records.length;
+      if (remaining === 0) break;
     }
     return Object.fromEntries(polled);
   }
 
-  /** Whether there is a message at this offset or above: higher commits are invalid. */
+  /** Returns whether the log has a message at or above `offset`, which a commit requires. */
   reaches(key: string, offset: number): boolean {
     return offset < this.end(key);
   }
 
-  /** Never decreases. */
+  /** Raises the committed offset. Lower offsets are ignored. */
   commit(key: string, offset: number): void {
     if (offset > this.committed(key)) this.#committed.set(key, offset);
   }
 
-  /** The greatest offset committed; -1 when there is none. */
+  /** Returns the committed offset, or -1 if there is none. */
   committed(key: string): number {
     return this.#committed.get(key) ?? -1;
   }
 
-  /** Of the keys that have any. */
+  /** Returns the committed offsets of `keys`, omitting keys without one. */
   committedOf(keys: readonly string[]): Readonly<Record<string, number>> {
     const known = keys.filter((key) => this.#committed.has(key));
     return Object.fromEntries(known.map((key) => [key, this.committed(key)]));
   }
 }
 
-/** The index of the first place at `offset` or above. */
-function firstFrom(log: readonly LogPosition[], offset: number): number {
+/** Returns the index of the first record at or above `offset`. */
+function lowerBound(log: readonly LogPosition[], offset: number): number {
   let [low, high] = [0, log.length];
   while (low < high) {
     const middle = (low + high) >>> 1;

@@ -1,17 +1,17 @@
 /**
- * The requests of the challenge `kafka`, read and answered, whatever keeps the logs.
+ * Validates and dispatches `kafka` workload requests for any log implementation.
  *
  * @module
  */
 import type { Content, Node } from "../../../robots/node/node.ts";
 import type { Polled } from "./logs.ts";
 
-/** Key -> offset. */
+/** Maps keys to offsets. */
 export type Offsets = ReadonlyMap<string, number>;
 
-/** What keeps the logs. Whatever it throws or rejects with is the answer. */
+/** A log implementation. Errors that it throws are returned to the client. */
 export interface LogService {
-  /** The offset of the message. */
+  /** Appends a message and returns its offset. */
   send(key: string, message: unknown): number | Promise<number>;
   poll(offsets: Offsets): Polled | Promise<Polled>;
   commit(offsets: Offsets): void | Promise<void>;
@@ -21,14 +21,14 @@ export interface LogService {
 export type Committed = Readonly<Record<string, number>>;
 
 export function serveLogs(node: Node, logs: LogService): void {
-  const malformed = (what: string): Error => node.error("malformed-request", what);
-  const offsetsOf = (asked: unknown): Offsets => {
-    if (typeof asked !== "object" || asked === null || Array.isArray(asked))
+  const malformed = (reason: string): Error => node.error("malformed-request", reason);
+  const offsetsOf = (value: unknown): Offsets => {
+    if (typeof value !== "object" || value === null || Array.isArray(value))
       throw malformed("offsets must be an object");
     return new Map(
-      Object.entries(asked).map(([key, offset]: [string, unknown]) => {
+      Object.entries(value).map(([key, offset]: [string, unknown]) => {
         if (typeof offset !== "number" || !Number.isSafeInteger(offset) || offset < 0)
-          throw malformed("offsets must be whole numbers >= 0");
+          throw malformed("offsets must be non-negative integers");
         return [key, offset];
       }),
     );
@@ -37,30 +37,35 @@ export function serveLogs(node: Node, logs: LogService): void {
   node.on("send", ({ body: { key, msg } }) => {
     if (typeof key !== "string" || msg === undefined)
       throw malformed("send must have a key and a msg");
-    return answered(logs.send(key, msg), (offset) => ({ type: "send_ok", offset }));
+    return mapResult(logs.send(key, msg), (offset) => ({ type: "send_ok", offset }));
   });
   node.on("poll", ({ body: { offsets } }) =>
-    answered(logs.poll(offsetsOf(offsets)), (msgs) => ({ type: "poll_ok", msgs })),
+    mapResult(logs.poll(offsetsOf(offsets)), (msgs) => ({ type: "poll_ok", msgs })),
   );
   node.on("commit_offsets", ({ body: { offsets } }) =>
-    answered(logs.commit(offsetsOf(offsets)), () => ({ type: "commit_offsets_ok" })),
+    mapResult(logs.commit(offsetsOf(offsets)), () => ({ type: "commit_offsets_ok" })),
   );
   node.on("list_committed_offsets", ({ body: { keys } }) => {
     if (!Array.isArray(keys) || !keys.every((key) => typeof key === "string"))
-      throw malformed("keys must be texts");
-    return answered(logs.committed(keys), (offsets) => ({
+      throw malformed("keys must be an array of strings");
+    return mapResult(logs.committed(keys), (offsets) => ({
       type: "list_committed_offsets_ok",
       offsets,
     }));
   });
 }
 
-/** What is there at once is answered at once: a turn of promises for each poll would cost. */
-function answered<T>(result: T | Promise<T>, answer: (result: T) => Content) {
-  return result instanceof Promise ? result.then(answer) : answer(result);
+/**
+ * Maps a result to a response, synchronously when possible to avoid promise overhead on every poll.
+ */
+function mapResult<T>(result: T | Promise<T>, toResponse: (result: T) => Content) {
+  return result instanceof Promise ? result.then(toResponse) : toResponse(result);
 }
 
-/** Refuses a commit beyond what was sent: it would make readers skip what is sent later. */
-export function committedTooMuch(node: Node): Error {
-  return node.error("precondition-failed", "nothing has been sent at this offset or above");
+/**
+ * Creates the error for a commit past the end of a log, which would make consumers skip future
+ * messages.
+ */
+export function commitPastEndError(node: Node): Error {
+  return node.error("precondition-failed", "cannot commit: offset is past the end of the log");
 }

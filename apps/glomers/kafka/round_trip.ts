@@ -1,29 +1,29 @@
 /**
- * How long a message and its answer take, and how much that varies (Jacobson 1988, "Congestion Avoidance
- * and Control"). Messages carry times that come back, so an answer to a second attempt is not taken for
- * one to the first (Karn and Partridge 1987).
+ * Estimates round-trip time and its variation (Jacobson 1988, "Congestion Avoidance and Control").
+ * Samples come from echoed timestamps, which avoids retransmission ambiguity (Karn and Partridge
+ * 1987).
  *
  * @module
  */
 
-/** Until there was an answer: above a round trip at 100 ms a hop. */
-const UNKNOWN_MS = 300;
+/** Timeout before the first sample. Exceeds a round trip at 100 ms per hop. */
+const INITIAL_TIMEOUT_MS = 300;
 
-/** Below this, timers and the scheduling of processes take longer than the network. */
-const LEAST_MS = 10;
+/** Minimum timeout. Below this, timer and scheduler delays dominate. */
+const TIMEOUT_MS_MIN = 10;
 
-/** Shares of a new measurement in the mean and in the deviation. */
+/** Smoothing factors for the mean and the deviation. */
 const MEAN_GAIN = 1 / 8;
 const DEVIATION_GAIN = 1 / 4;
 
-/** Deviations above the mean that nearly every answer stays below. */
+/** Number of deviations added to the mean to cover nearly all responses. */
 const DEVIATIONS = 4;
 
 export class RoundTrip {
   #meanMs: number | undefined;
   #deviationMs = 0;
 
-  measured(ms: number): void {
+  addSample(ms: number): void {
     if (this.#meanMs === undefined) {
       this.#meanMs = ms;
       this.#deviationMs = ms / 2;
@@ -34,9 +34,9 @@ export class RoundTrip {
     this.#deviationMs += DEVIATION_GAIN * (Math.abs(error) - this.#deviationMs);
   }
 
-  /** A later answer is probably lost. */
-  get boundMs(): number {
-    if (this.#meanMs === undefined) return UNKNOWN_MS;
-    return Math.max(LEAST_MS, this.#meanMs + DEVIATIONS * this.#deviationMs);
+  /** Retransmission timeout. */
+  get timeoutMs(): number {
+    if (this.#meanMs === undefined) return INITIAL_TIMEOUT_MS;
+    return Math.max(TIMEOUT_MS_MIN, this.#meanMs + DEVIATIONS * this.#deviationMs);
   }
 }

@@ -5,7 +5,7 @@
  */
 import type { Node } from "../../../robots/node/node.ts";
 import { KeyLogs } from "./logs.ts";
-import { committedTooMuch, serveLogs } from "./requests.ts";
+import { commitPastEndError, serveLogs } from "./requests.ts";
 
 export default (node: Node): void => {
   const logs = new KeyLogs();
@@ -14,7 +14,7 @@ export default (node: Node): void => {
     poll: (offsets) => logs.poll(offsets),
     commit(offsets) {
       for (const [key, offset] of offsets)
-        if (!logs.reaches(key, offset)) throw committedTooMuch(node);
+        if (!logs.reaches(key, offset)) throw commitPastEndError(node);
       for (const [key, offset] of offsets) logs.commit(key, offset);
     },
     committed: (keys) => logs.committedOf(keys),

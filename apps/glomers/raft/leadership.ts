@@ -1,19 +1,23 @@
 /**
- * The state of a member while it leads: what each follower has, what is sent to it and when, and
- * which reads may proceed. Each follower has at most one batch of entries in flight; new entries go
- * into the next batch.
+ * Leader state: follower progress, replication and pending reads. Each follower has at most one
+ * batch in flight, and new entries wait for the next batch.
  *
  * @module
  */
-import type { AppendAnswer, RaftMessage } from "./messages.ts";
+import type { AppendResponse, RaftMessage } from "./messages.ts";
 import { FollowerProgress, reachedByMajority } from "./progress.ts";
 import { RaftReads } from "./reads.ts";
 import type { RaftState } from "./state.ts";
 
-/** Entries in a message. A follower that lags catches up in a few round trips, in messages of some 100 kB. */
-export const BATCH_MAX = 1000;
+/**
+ * Maximum entries per message, about 100 kB. A lagging follower catches up in a few round trips.
+ */
+const BATCH_MAX = 1000;
 
-/** A batch that is not answered for so many heartbeats was lost: a round trip is shorter. */
+/**
+ * Heartbeat intervals after which an unacknowledged batch is considered lost. Must exceed a round
+ * trip.
+ */
 const RESEND_HEARTBEATS = 2;
 
 export interface LeadershipOptions<Ticket> {
@@ -21,7 +25,7 @@ export interface LeadershipOptions<Ticket> {
   readonly peers: readonly string[];
   readonly state: Pick<RaftState, "commit" | "log" | "snapshot">;
   readonly heartbeatMs: number;
-  /** A follower that has been silent for this long only gets heartbeats. */
+  /** A follower that has been unresponsive for this long receives only heartbeats. */
   readonly silentMs: number;
   readonly send: (to: string, message: RaftMessage) => void;
   readonly readable: (ticket: Ticket, index: number) => void;
@@ -42,40 +46,40 @@ export class Leadership<Ticket> {
   }
 
   /**
-   * Whether a majority has answered since then. A leader that is cut off must not keep clients
-   * waiting.
+   * Returns whether a majority has responded since `ms`, so that a partitioned leader can step
+   * down.
    */
   hasMajoritySince(ms: number): boolean {
-    return this.#majority(Infinity, ({ heardMs }) => heardMs) >= ms;
+    return this.#majority(Infinity, ({ lastResponseMs }) => lastResponseMs) >= ms;
   }
 
-  /** The last entry that a majority has stored. */
+  /** Highest log index stored by a majority. */
   get writtenByMajority(): number {
     return this.#majority(this.#options.state.log.lastIndex, ({ match }) => match);
   }
 
-  /** Sends heartbeats and repeats lost messages. */
+  /** Sends heartbeats and retransmits lost batches. */
   tick(nowMs: number): void {
     for (const [peer, { sentMs }] of this.#followers)
       if (nowMs - sentMs >= this.#options.heartbeatMs) this.send(peer, nowMs);
   }
 
-  spread(nowMs: number): void {
+  replicate(nowMs: number): void {
     for (const [peer, follower] of this.#followers)
       if (!this.#isWaiting(follower, nowMs)) this.send(peer, nowMs);
   }
 
-  /** Informs a follower of the commit index as soon as it has the entry. */
-  inform(peer: string, nowMs: number): void {
+  /** Sends the commit index to a follower as soon as it has the committed entry. */
+  notifyCommit(peer: string, nowMs: number): void {
     const follower = this.#followers.get(peer);
     if (follower === undefined) return;
     const { commit } = this.#options.state;
-    follower.wants = commit;
-    // An older commit index would not help.
+    follower.notifyIndex = commit;
+    // Otherwise wait: the follower cannot use the commit index until the in-flight batch arrives.
     if (follower.match >= commit || !this.#isWaiting(follower, nowMs)) this.send(peer, nowMs);
   }
 
-  /** Sends the entries that a follower lacks, or a heartbeat; both contain the commit index. */
+  /** Sends a follower its missing entries, a snapshot or a heartbeat. */
   send(peer: string, nowMs: number): void {
     const { term, silentMs, send } = this.#options;
     const { log, commit, snapshot } = this.#options.state;
@@ -84,51 +88,55 @@ export class Leadership<Ticket> {
     const round = ++this.#round;
     follower.sentMs = nowMs;
     const isFree = !this.#isWaiting(follower, nowMs);
-    const takesMore = isFree && nowMs - follower.heardMs <= silentMs;
-    if (takesMore && follower.next <= log.base.index && snapshot !== undefined) {
-      follower.waiting = { round, sentMs: nowMs, upTo: snapshot.index };
+    const canSend = isFree && nowMs - follower.lastResponseMs <= silentMs;
+    if (canSend && follower.next <= log.base.index && snapshot !== undefined) {
+      follower.inFlight = { round, sentMs: nowMs, upTo: snapshot.index };
       send(peer, { type: "raft_install", term, round, snapshot });
       return;
     }
     const prevIndex = Math.max(follower.next - 1, log.base.index);
     const prevTerm = log.termAt(prevIndex)!;
-    const entries = takesMore ? log.from(prevIndex + 1, BATCH_MAX) : [];
+    const entries = canSend ? log.from(prevIndex + 1, BATCH_MAX) : [];
     if (isFree && (entries.length > 0 || prevIndex !== follower.match))
-      follower.waiting = { round, sentMs: nowMs, upTo: prevIndex + entries.length };
-    if (Math.min(commit, prevIndex + entries.length) >= follower.wants) follower.wants = Infinity;
-    const news = { round, prevIndex, prevTerm, entries, commit };
-    send(peer, { type: "raft_append", term, ...news });
+      follower.inFlight = { round, sentMs: nowMs, upTo: prevIndex + entries.length };
+    if (Math.min(commit, prevIndex + entries.length) >= follower.notifyIndex)
+      follower.notifyIndex = Infinity;
+    const fields = { round, prevIndex, prevTerm, entries, commit };
+    send(peer, { type: "raft_append", term, ...fields });
   }
 
-  /** Handles an answer of its term. */
-  receive(peer: string, answer: AppendAnswer, nowMs: number): void {
+  /** Handles an AppendEntries response from the current term. */
+  receive(peer: string, response: AppendResponse, nowMs: number): void {
     const follower = this.#followers.get(peer);
     if (follower === undefined) return;
-    follower.heardMs = nowMs;
-    follower.round = Math.max(follower.round, answer.round);
-    const isAwaited = follower.waiting?.round === answer.round;
-    if (answer.agreed) follower.agree(answer.index);
-    // Other answers are outdated.
-    else if (isAwaited) follower.retreat(answer.index);
-    if (isAwaited || follower.match >= (follower.waiting?.upTo ?? Infinity))
-      follower.waiting = undefined;
+    follower.lastResponseMs = nowMs;
+    follower.round = Math.max(follower.round, response.round);
+    const isAwaited = follower.inFlight?.round === response.round;
+    if (response.agreed) follower.advance(response.index);
+    // Ignore rejections of earlier rounds, which are stale.
+    else if (isAwaited) follower.retreat(response.index);
+    if (isAwaited || follower.match >= (follower.inFlight?.upTo ?? Infinity))
+      follower.inFlight = undefined;
     this.#confirmReads(nowMs);
-    const lacksSome = follower.next <= this.#options.state.log.lastIndex;
+    const isBehind = follower.next <= this.#options.state.log.lastIndex;
     const isFree = !this.#isWaiting(follower, nowMs);
-    if (follower.match >= follower.wants || (lacksSome && isFree)) this.send(peer, nowMs);
+    if (follower.match >= follower.notifyIndex || (isBehind && isFree)) this.send(peer, nowMs);
   }
 
-  /** Calls `readable` when the leader is sure that it was the leader at the time of this call. */
+  /**
+   * Calls `readable` once a majority confirms that this member was still the leader at the time of
+   * this call.
+   */
   read(ticket: Ticket, nowMs: number): void {
     this.#reads.add(ticket);
     this.beginReads(nowMs);
   }
 
-  /** Must be called when the commit index has increased. */
+  /** Starts a confirmation round for queued reads. Call this whenever the commit index advances. */
   beginReads(nowMs: number): void {
     const { term, state } = this.#options;
     const index = state.commit;
-    // Before an entry of its own term is settled a leader does not know what the last one has settled.
+    // The commit index may be stale until the leader has committed an entry of its own term.
     if (!this.#reads.areWaiting || state.log.termAt(index) !== term) return;
     this.#reads.begin(this.#round + 1, index);
     for (const peer of this.#followers.keys()) this.send(peer, nowMs);
@@ -142,12 +150,12 @@ export class Leadership<Ticket> {
     this.beginReads(nowMs);
   }
 
-  #isWaiting({ waiting }: FollowerProgress, nowMs: number): boolean {
-    if (waiting === undefined) return false;
-    return nowMs - waiting.sentMs < RESEND_HEARTBEATS * this.#options.heartbeatMs;
+  #isWaiting({ inFlight }: FollowerProgress, nowMs: number): boolean {
+    if (inFlight === undefined) return false;
+    return nowMs - inFlight.sentMs < RESEND_HEARTBEATS * this.#options.heartbeatMs;
   }
 
-  #majority(own: number, of: (follower: FollowerProgress) => number): number {
-    return reachedByMajority([own, ...[...this.#followers.values()].map(of)]);
+  #majority(leaderValue: number, of: (follower: FollowerProgress) => number): number {
+    return reachedByMajority([leaderValue, ...[...this.#followers.values()].map(of)]);
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Linearizable registers by key on any number of nodes, available while a majority of them is
- * connected: a Raft cluster (service.ts, which has the options). Reads need no log entry.
+ * Linearizable key-value registers on Raft, available while a majority is connected. Reads need no
+ * log entry. See service.ts for the options.
  *
  * @module
  */
@@ -10,15 +10,15 @@ import { ERROR_CODES, type ErrorName } from "../../../robots/node/message.ts";
 import type { Content, Node } from "../../../robots/node/node.ts";
 import { RaftService, type ServiceMachine } from "./service.ts";
 
-/** Clients of lin-kv wait a second. */
-const PATIENCE_MS = 900;
+/** Just under the one-second timeout of lin-kv clients. */
+const REQUEST_TIMEOUT_MS = 900;
 
-/** Operations that change registers, short because they are in the log. */
+/** Register updates, encoded as tuples to keep log entries small. */
 export type RegisterOperation =
   | readonly ["write", key: Json, value: Json]
   | readonly ["cas", key: Json, from: Json, to: Json, create: boolean];
 
-/** Keys are any JSON values. */
+/** State machine of registers keyed by arbitrary JSON values. */
 export class Registers implements ServiceMachine {
   #values = new Map<string, Json>();
 
@@ -31,10 +31,10 @@ export class Registers implements ServiceMachine {
     }
     const [from, to = null, create = false] = values as readonly [Json, Json?, boolean?];
     const value = this.#values.get(name);
-    if (value === undefined && !create) return missing(key);
+    if (value === undefined && !create) return keyNotFound(key);
     if (value !== undefined && !isDeepStrictEqual(value, from)) {
       const text = `${name} is ${stringifyJson(value)}, not ${stringifyJson(from)}`;
-      return failed("precondition-failed", text);
+      return errorBody("precondition-failed", text);
     }
     this.#values.set(name, to);
     return { type: "cas_ok" };
@@ -42,7 +42,7 @@ export class Registers implements ServiceMachine {
 
   read(key: Json): Content {
     const value = this.#values.get(stringifyJson(key));
-    return value === undefined ? missing(key) : { type: "read_ok", value };
+    return value === undefined ? keyNotFound(key) : { type: "read_ok", value };
   }
 
   snapshot(): Json {
@@ -56,34 +56,34 @@ export class Registers implements ServiceMachine {
 
 export default function linKvRaft(node: Node): void {
   const registers = new Registers();
-  const service = new RaftService(node, registers, PATIENCE_MS);
-  const need = (body: object, ...fields: readonly string[]): void => {
-    const lacked = fields.find((field) => !(field in body));
-    if (lacked !== undefined)
-      throw node.error("malformed-request", `the request must have a ${lacked}`);
+  const service = new RaftService(node, registers, REQUEST_TIMEOUT_MS);
+  const requireFields = (body: object, ...fields: readonly string[]): void => {
+    const absent = fields.find((field) => !(field in body));
+    if (absent !== undefined)
+      throw node.error("malformed-request", `request is missing the field ${absent}`);
   };
   node.on<{ key: Json }>("read", ({ body }) => {
-    need(body, "key");
+    requireFields(body, "key");
     return service.read(() => registers.read(body.key));
   });
   node.on<{ key: Json; value: Json }>("write", ({ body }) => {
-    need(body, "key", "value");
+    requireFields(body, "key", "value");
     return service.update(["write", body.key, body.value]);
   });
   node.on<{ key: Json; from: Json; to: Json; create_if_not_exists?: boolean }>(
     "cas",
     ({ body }) => {
-      need(body, "key", "from", "to");
+      requireFields(body, "key", "from", "to");
       const create = body.create_if_not_exists === true;
       return service.update(["cas", body.key, body.from, body.to, create]);
     },
   );
 }
 
-function missing(key: Json): Content {
-  return failed("key-does-not-exist", `${stringifyJson(key)} does not exist`);
+function keyNotFound(key: Json): Content {
+  return errorBody("key-does-not-exist", `${stringifyJson(key)} does not exist`);
 }
 
-function failed(error: ErrorName, text: string): Content {
+function errorBody(error: ErrorName, text: string): Content {
   return { type: "error", code: ERROR_CODES[error], text };
 }

@@ -1,19 +1,18 @@
 /**
- * Messages between the members of a Raft cluster: bodies that may be lost, duplicated or late. Each
- * has the term of its sender.
+ * Raft message types. Messages may be lost, duplicated or delayed, and each carries a term.
  *
  * @module
  */
 
 import type { Json } from "../../../robots/engine/json.ts";
 
-/** An element of the log. The command null is the first word of a leader: it does nothing. */
+/** A log entry. A `null` command is the no-op that a new leader appends. */
 export interface RaftEntry {
   readonly term: number;
   readonly command: Json;
 }
 
-/** The state after all entries up to `index`, the last of which is of `term`. */
+/** State machine contents after the entry at `index`, whose term is `term`. */
 export interface Snapshot {
   readonly index: number;
   readonly term: number;
@@ -27,34 +26,32 @@ export interface Snapshot {
 export interface VoteRequest {
   readonly type: "raft_pre_vote" | "raft_vote";
   readonly term: number;
-  /** The end of the sender's log. */
+  /** Index of the candidate's last log entry. */
   readonly lastIndex: number;
   readonly lastTerm: number;
 }
 
-/** A granted vote has the requested term, a refusal that of the sender. */
-export interface VoteAnswer {
+/** Vote response. It carries the requested term if granted, and the voter's term otherwise. */
+export interface VoteResponse {
   readonly type: "raft_pre_vote_answer" | "raft_vote_answer";
   readonly term: number;
   readonly granted: boolean;
 }
 
-/** From a leader: entries after one that its follower should have; none is a heartbeat. */
+/** AppendEntries request. With no entries, it is a heartbeat. */
 export interface Append {
   readonly type: "raft_append";
   readonly term: number;
-  /**
-   * Numbers the messages of a leader: a follower that answers one still followed the leader then.
-   */
+  /** Sequence number echoed in the response, which confirms leadership as of this message. */
   readonly round: number;
   readonly prevIndex: number;
   readonly prevTerm: number;
   readonly entries: readonly RaftEntry[];
-  /** Up to where the leader knows the log to be settled. */
+  /** The leader's commit index. */
   readonly commit: number;
 }
 
-/** From a leader to a follower that lacks entries which the leader no longer has. */
+/** InstallSnapshot request, for a follower that needs compacted entries. */
 export interface Install {
   readonly type: "raft_install";
   readonly term: number;
@@ -62,17 +59,17 @@ export interface Install {
   readonly snapshot: Snapshot;
 }
 
-/** Answers {@linkcode Append} and {@linkcode Install}. */
-export interface AppendAnswer {
+/** Response to {@linkcode Append} or {@linkcode Install}. */
+export interface AppendResponse {
   readonly type: "raft_append_answer";
   readonly term: number;
   readonly round: number;
-  /** Whether the logs agree up to `index`; if not, they can be compared there. */
+  /** Whether the logs match up to `index`. If not, `index` is a hint for where to retry. */
   readonly agreed: boolean;
   readonly index: number;
 }
 
-export type RaftMessage = VoteRequest | VoteAnswer | Append | Install | AppendAnswer;
+export type RaftMessage = VoteRequest | VoteResponse | Append | Install | AppendResponse;
 
 export const RAFT_TYPES: readonly RaftMessage["type"][] = [
   "raft_pre_vote",

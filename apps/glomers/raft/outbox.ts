@@ -1,18 +1,20 @@
 /**
- * Requests of one node that wait: for a leader, for having been sent to it, and for what comes of it.
+ * Tracks a node's pending client requests and when to forward them to the leader.
  *
  * @module
  */
 
-/** The receiver of requests. A leader that is elected again has lost them. */
-export interface Lead {
-  readonly who: string;
+/**
+ * Identifies a leader. The term matters because a re-elected leader may have lost earlier requests.
+ */
+export interface LeaderRef {
+  readonly id: string;
   readonly term: number;
 }
 
 interface Item<T> {
   readonly value: T;
-  sentTo: Lead | undefined;
+  sentTo: LeaderRef | undefined;
   sentMs: number;
 }
 
@@ -24,36 +26,36 @@ export class RaftOutbox<T> {
     return this.#items.size;
   }
 
-  /** All requests before this one have ended. */
+  /** Lowest request number that has not finished. */
   get firstOpen(): number {
     const [first = this.#lastNumber + 1] = this.#items.keys();
     return first;
   }
 
-  /** Returns its number: 1, 2, and so on. */
+  /** Queues a request and returns its sequence number, starting at 1. */
   add(value: T): number {
     this.#items.set(++this.#lastNumber, { value, sentTo: undefined, sentMs: -Infinity });
     return this.#lastNumber;
   }
 
   /**
-   * The requests to send to a leader now: new ones, and those without an answer for `resendMs`.
-   * They count as sent.
+   * Returns the requests that are new to this leader or unanswered for `resendMs`, and marks them
+   * as sent.
    */
-  due(lead: Lead, resendMs: number, nowMs: number): [number: number, value: T][] {
+  due(leader: LeaderRef, resendMs: number, nowMs: number): [number: number, value: T][] {
     const due: [number, T][] = [];
     for (const [number, item] of this.#items) {
       const { sentTo, sentMs } = item;
-      const knows = sentTo?.who === lead.who && sentTo.term === lead.term;
-      if (knows && nowMs - sentMs < resendMs) continue;
-      item.sentTo = lead;
+      const isSameLeader = sentTo?.id === leader.id && sentTo.term === leader.term;
+      if (isSameLeader && nowMs - sentMs < resendMs) continue;
+      item.sentTo = leader;
       item.sentMs = nowMs;
       due.push([number, item.value]);
     }
     return due;
   }
 
-  /** Takes out a request that has ended, and whether it was ever sent. */
+  /** Removes a finished request and reports whether it was ever sent. */
   take(number: number): { readonly value: T; readonly wasSent: boolean } | undefined {
     const item = this.#items.get(number);
     if (item === undefined) return undefined;

@@ -1,5 +1,5 @@
 /**
- * What a leader knows about its followers.
+ * The leader's replication state for each follower.
  *
  * @module
  */
@@ -14,42 +14,45 @@ export interface AppendBatch {
 export class FollowerProgress {
   /** The next entry to send. */
   next: number;
-  /** The follower certainly has the leader's log up to here. */
+  /** Highest index known to be replicated on the follower. */
   match = 0;
-  /** The last round that it answered, and when it answered anything. */
+  /** Latest round that the follower acknowledged. */
   round = 0;
-  heardMs: number;
+  lastResponseMs: number;
   /** When the last message was sent. */
   sentMs = -Infinity;
-  /** What it was sent that has to be answered before more is sent. */
-  waiting: AppendBatch | undefined;
+  /** The in-flight batch, which must be acknowledged before another is sent. */
+  inFlight: AppendBatch | undefined;
 
-  /** It must be informed when this entry is committed and it has it; Infinity: none. */
-  wants = Infinity;
+  /** Commit index to announce once the follower has that entry; Infinity if none. */
+  notifyIndex = Infinity;
 
   constructor(next: number, nowMs: number) {
     this.next = next;
-    this.heardMs = nowMs;
+    this.lastResponseMs = nowMs;
   }
 
-  /** It has the leader's log up to there. Answers may come late. */
-  agree(index: number): void {
+  /** Records that the follower's log matches up to `index`. Stale responses have no effect. */
+  advance(index: number): void {
     this.match = Math.max(this.match, index);
     this.next = Math.max(this.next, this.match + 1);
   }
 
-  /** It does not have what it was sent entries after, but perhaps this one. */
+  /** Moves `next` back after a rejected append, using the follower's hint. */
   retreat(index: number): void {
     this.next = Math.max(this.match + 1, Math.min(this.next - 1, index + 1));
   }
 }
 
-/** Members that are enough: any two such groups share one. */
+/** Returns the quorum size. Any two quorums overlap. */
 export function majorityOf(members: number): number {
   return Math.floor(members / 2) + 1;
 }
 
-/** The highest value that a majority has reached. Each member has one, the leader too. */
+/**
+ * Returns the highest value that a majority has reached, given one value per member including the
+ * leader.
+ */
 export function reachedByMajority(values: readonly number[]): number {
   return values.toSorted((a, b) => b - a)[majorityOf(values.length) - 1]!;
 }

@@ -1,11 +1,10 @@
 /**
- * A member of a Raft cluster (Ongaro and Ousterhout, In Search of an Understandable Consensus
- * Algorithm, 2014; pre-vote, a leader that steps down without a majority, and reads without entries
- * are from Ongaro's thesis, 2014: 9.6, 6.2 and 6.4). The members agree on one log even if messages
- * are lost, duplicated or late, and if members are killed and restart with what they have stored.
+ * A Raft member (Ongaro and Ousterhout 2014, "In Search of an Understandable Consensus Algorithm"),
+ * with pre-vote, leader step-down and ReadIndex from Ongaro's 2014 thesis (sections 9.6, 6.2 and
+ * 6.4). Members agree on one log despite lost, duplicated or delayed messages and restarts.
  *
- * It has no I/O, clock or randomness: time and random numbers are arguments, and its effects are
- * calls to its world. Every promise is stored before it is sent.
+ * The class is deterministic: the caller supplies time, randomness and I/O. State is persisted
+ * before any message that depends on it is sent.
  *
  * @module
  */
@@ -13,41 +12,43 @@ import type { Json } from "../../../robots/engine/json.ts";
 import { Leadership } from "./leadership.ts";
 import type {
   Append,
-  AppendAnswer,
+  AppendResponse,
   Install,
   RaftMessage,
-  VoteAnswer,
+  VoteResponse,
   VoteRequest,
 } from "./messages.ts";
 import { majorityOf } from "./progress.ts";
 import { RaftState, type RaftStateOptions, type StateMachine } from "./state.ts";
 
-/** Entries that are not committed: more than clients send until a leader steps down. */
-export const UNSETTLED_MAX = 10_000;
+/**
+ * Maximum uncommitted entries; more than clients can submit before an isolated leader steps down.
+ */
+export const UNCOMMITTED_MAX = 10_000;
 
 export interface RaftTiming {
-  /** Between messages of a leader. A round trip should fit into two. */
+  /** Heartbeat interval. A round trip should take less than two intervals. */
   readonly heartbeatMs: number;
-  /** A follower stands for election after one to two times as long without a leader. */
+  /** Base election timeout. The actual timeout is random, from one to two times this value. */
   readonly electionMs: number;
 }
 
-/** The effects of a member, besides changes of its state. */
+/** Callbacks through which a member produces output. */
 export interface RaftWorld<Ticket> {
-  /** Best effort. */
+  /** Sends a message without any delivery guarantee. */
   send(to: string, message: RaftMessage): void;
-  /** A client of `read` may read after all entries up to `index` were applied. */
+  /** Signals that a read may proceed once the entries up to `index` have been applied. */
   readable(ticket: Ticket, index: number): void;
 }
 
 export interface RaftOptions<Ticket> extends RaftStateOptions {
   readonly id: string;
-  /** Including itself. */
+  /** All member ids, including this member's. */
   readonly ids: readonly string[];
   readonly timing: RaftTiming;
   readonly machine: StateMachine;
   readonly world: RaftWorld<Ticket>;
-  /** Uniform in [0, 1). */
+  /** Returns a uniform random number in [0, 1). */
   readonly random: () => number;
 }
 
@@ -62,8 +63,8 @@ export class Raft<Ticket> {
   #leadership: Leadership<Ticket> | undefined;
   /** Members that granted their vote. */
   #voters = new Set<string>();
-  /** When the last message of a leader arrived. */
-  #heardMs = -Infinity;
+  /** Time of the last message from a leader. */
+  #leaderContactMs = -Infinity;
   /** When the next election begins. */
   #dueMs: number;
 
@@ -72,7 +73,7 @@ export class Raft<Ticket> {
     this.#options = options;
     this.#state = new RaftState(options);
     this.#peers = ids.filter((each) => each !== id);
-    // At the start there is no leader to wait for.
+    // Use a shorter first timeout, since a new cluster has no leader to wait for.
     this.#dueMs = nowMs + random() * timing.electionMs;
   }
 
@@ -84,7 +85,7 @@ export class Raft<Ticket> {
     return this.#state.ballot.term;
   }
 
-  /** The current leader, as far as it is known. */
+  /** The current leader, if known. */
   get leader(): string | undefined {
     return this.#leader;
   }
@@ -93,99 +94,100 @@ export class Raft<Ticket> {
     return this.#state;
   }
 
-  /** Must be called every few milliseconds. */
+  /** Runs the election and heartbeat timers. Call this every few milliseconds. */
   tick(nowMs: number): void {
     if (this.#leadership === undefined) {
       if (nowMs >= this.#dueMs) this.#requestPreVotes(nowMs);
     } else if (this.#leadership.hasMajoritySince(nowMs - this.#options.timing.electionMs)) {
       this.#leadership.tick(nowMs);
     } else {
-      this.#follow(this.term, undefined);
-      this.#putOff(nowMs);
+      this.#becomeFollower(this.term, undefined);
+      this.#resetElectionTimer(nowMs);
     }
   }
 
-  /** Handles a message of another member. */
+  /** Handles a message from another member. */
   receive(from: string, message: RaftMessage, nowMs: number): void {
-    // Messages about a pre-vote do not begin a term.
-    const isWish =
+    // Pre-votes carry a prospective term and must not advance the current one.
+    const isPreVote =
       message.type === "raft_pre_vote" ||
       (message.type === "raft_pre_vote_answer" && message.granted);
-    if (!isWish && message.term > this.term) this.#follow(message.term, undefined);
+    if (!isPreVote && message.term > this.term) this.#becomeFollower(message.term, undefined);
     switch (message.type) {
       case "raft_pre_vote":
         return this.#onPreVote(from, message, nowMs);
       case "raft_pre_vote_answer":
-        return this.#onPreVoteAnswer(from, message, nowMs);
+        return this.#onPreVoteResponse(from, message, nowMs);
       case "raft_vote":
         return this.#onVote(from, message, nowMs);
       case "raft_vote_answer":
-        return this.#onVoteAnswer(from, message, nowMs);
+        return this.#onVoteResponse(from, message, nowMs);
       case "raft_append":
         return this.#onAppend(from, message, nowMs);
       case "raft_install":
         return this.#onInstall(from, message, nowMs);
       case "raft_append_answer":
-        return this.#onAppendAnswer(from, message, nowMs);
+        return this.#onAppendResponse(from, message, nowMs);
     }
   }
 
   /**
-   * Puts commands into the log, none of them null.
+   * Appends non-null commands to the log. They are applied eventually, unless leadership changes
+   * before they commit.
    *
-   * @returns false when it does not lead, or too much waits already: then nothing has happened. Else they
-   *   are applied some time, or lost when another leads before they are settled.
+   * @returns False, without appending, if this member is not the leader or too many entries are
+   *   uncommitted.
    */
   propose(commands: readonly Json[], nowMs: number): boolean {
     const leadership = this.#leadership;
     if (leadership === undefined) return false;
     const { commit, log } = this.#state;
-    if (log.lastIndex - commit + commands.length > UNSETTLED_MAX) return false;
+    if (log.lastIndex - commit + commands.length > UNCOMMITTED_MAX) return false;
     const { term } = this;
     const entries = commands.map((command) => ({ term, command }));
-    this.#state.take(log.lastIndex + 1, entries);
-    leadership.spread(nowMs);
-    this.#settle(nowMs);
+    this.#state.append(log.lastIndex + 1, entries);
+    leadership.replicate(nowMs);
+    this.#advanceCommit(nowMs);
     return true;
   }
 
   /**
-   * Requests {@linkcode RaftWorld.readable}, which may never be called. @returns false if this
-   * member does not lead.
+   * Requests a read index through {@linkcode RaftWorld.readable}, which is not called if leadership
+   * is lost.
+   *
+   * @returns False if this member is not the leader.
    */
   read(ticket: Ticket, nowMs: number): boolean {
     this.#leadership?.read(ticket, nowMs);
     return this.#leadership !== undefined;
   }
 
-  /** Informs a follower of the commit index soon, and not only with the next heartbeat. */
-  inform(peer: string, nowMs: number): void {
-    this.#leadership?.inform(peer, nowMs);
+  /** Sends the commit index to a follower without waiting for the next heartbeat. */
+  notifyCommit(peer: string, nowMs: number): void {
+    this.#leadership?.notifyCommit(peer, nowMs);
   }
 
-  /**
-   * There has been no leader for a while: asks the others whether they would vote for this member.
-   */
+  /** Starts a pre-vote after the election timeout. */
   #requestPreVotes(nowMs: number): void {
     this.#role = "pre-candidate";
     this.#leader = undefined;
     this.#voters = new Set([this.#options.id]);
-    this.#putOff(nowMs);
-    this.#askForVotes("raft_pre_vote", this.term + 1);
-    if (this.#isElected()) this.#standForElection(nowMs);
+    this.#resetElectionTimer(nowMs);
+    this.#requestVotes("raft_pre_vote", this.term + 1);
+    if (this.#isElected()) this.#becomeCandidate(nowMs);
   }
 
-  #standForElection(nowMs: number): void {
+  #becomeCandidate(nowMs: number): void {
     this.#role = "candidate";
     this.#leader = undefined;
     this.#voters = new Set([this.#options.id]);
-    this.#state.cast({ term: this.term + 1, vote: this.#options.id });
-    this.#putOff(nowMs);
-    this.#askForVotes("raft_vote", this.term);
-    if (this.#isElected()) this.#lead(nowMs);
+    this.#state.setBallot({ term: this.term + 1, vote: this.#options.id });
+    this.#resetElectionTimer(nowMs);
+    this.#requestVotes("raft_vote", this.term);
+    if (this.#isElected()) this.#becomeLeader(nowMs);
   }
 
-  #lead(nowMs: number): void {
+  #becomeLeader(nowMs: number): void {
     const { id, timing, world } = this.#options;
     this.#role = "leader";
     this.#leader = id;
@@ -199,12 +201,13 @@ export class Raft<Ticket> {
       readable: (ticket: Ticket, index: number) => world.readable(ticket, index),
     };
     this.#leadership = new Leadership(options, nowMs);
-    // Entries of earlier terms are settled by one of this term only.
+    // Append a no-op, because entries from earlier terms commit only through an entry of the
+    // current term.
     this.propose([null], nowMs);
   }
 
-  #follow(term: number, leader: string | undefined): void {
-    if (term > this.term) this.#state.cast({ term });
+  #becomeFollower(term: number, leader: string | undefined): void {
+    if (term > this.term) this.#state.setBallot({ term });
     this.#role = "follower";
     this.#leader = leader;
     this.#leadership = undefined;
@@ -214,17 +217,17 @@ export class Raft<Ticket> {
     const { timing, world } = this.#options;
     const hasLeader =
       this.#role === "leader" ||
-      (this.#leader !== undefined && nowMs - this.#heardMs < timing.electionMs);
+      (this.#leader !== undefined && nowMs - this.#leaderContactMs < timing.electionMs);
     const granted =
       term > this.term && !hasLeader && this.#state.log.isCoveredBy(lastIndex, lastTerm);
-    const answer = { granted, term: granted ? term : this.term };
-    world.send(from, { type: "raft_pre_vote_answer", ...answer });
+    const response = { granted, term: granted ? term : this.term };
+    world.send(from, { type: "raft_pre_vote_answer", ...response });
   }
 
-  #onPreVoteAnswer(from: string, { term, granted }: VoteAnswer, nowMs: number): void {
+  #onPreVoteResponse(from: string, { term, granted }: VoteResponse, nowMs: number): void {
     if (this.#role !== "pre-candidate" || !granted || term !== this.term + 1) return;
     this.#voters.add(from);
-    if (this.#isElected()) this.#standForElection(nowMs);
+    if (this.#isElected()) this.#becomeCandidate(nowMs);
   }
 
   #onVote(from: string, { term, lastIndex, lastTerm }: VoteRequest, nowMs: number): void {
@@ -232,80 +235,80 @@ export class Raft<Ticket> {
     const isFree = vote === undefined || vote === from;
     const granted =
       term === this.term && isFree && this.#state.log.isCoveredBy(lastIndex, lastTerm);
-    if (granted && vote === undefined) this.#state.cast({ term, vote: from });
-    if (granted) this.#putOff(nowMs);
+    if (granted && vote === undefined) this.#state.setBallot({ term, vote: from });
+    if (granted) this.#resetElectionTimer(nowMs);
     this.#options.world.send(from, { type: "raft_vote_answer", term: this.term, granted });
   }
 
-  #onVoteAnswer(from: string, { term, granted }: VoteAnswer, nowMs: number): void {
+  #onVoteResponse(from: string, { term, granted }: VoteResponse, nowMs: number): void {
     if (this.#role !== "candidate" || !granted || term !== this.term) return;
     this.#voters.add(from);
-    if (this.#isElected()) this.#lead(nowMs);
+    if (this.#isElected()) this.#becomeLeader(nowMs);
   }
 
   #onAppend(from: string, append: Append, nowMs: number): void {
-    if (append.term < this.term) return this.#disagree(from, append, 0);
-    this.#obey(from, nowMs);
-    // What is cut off here is settled, so the leader has it, too.
+    if (append.term < this.term) return this.#rejectAppend(from, append, 0);
+    this.#acceptLeader(from, nowMs);
+    // Skip compacted entries: they are committed, so they match the leader's log.
     const { log, commit } = this.#state;
     const known = Math.max(0, log.base.index - append.prevIndex);
     const prevIndex = append.prevIndex + known;
     const prevTerm = known === 0 ? append.prevTerm : log.base.term;
     if (log.termAt(prevIndex) !== prevTerm) {
-      // All that is settled agrees; what comes after it may not.
-      this.#disagree(from, append, prevIndex > log.lastIndex ? log.lastIndex : commit);
+      // On a conflict, suggest the commit index, up to which the logs must match.
+      this.#rejectAppend(from, append, prevIndex > log.lastIndex ? log.lastIndex : commit);
       return;
     }
     const match = append.prevIndex + append.entries.length;
-    this.#state.take(prevIndex + 1, append.entries.slice(known));
-    this.#state.settle(Math.min(append.commit, match));
-    this.#agree(from, append, match);
+    this.#state.append(prevIndex + 1, append.entries.slice(known));
+    this.#state.commitTo(Math.min(append.commit, match));
+    this.#acceptAppend(from, append, match);
   }
 
   #onInstall(from: string, install: Install, nowMs: number): void {
-    if (install.term < this.term) return this.#disagree(from, install, 0);
-    this.#obey(from, nowMs);
+    if (install.term < this.term) return this.#rejectAppend(from, install, 0);
+    this.#acceptLeader(from, nowMs);
     this.#state.install(install.snapshot);
-    this.#agree(from, install, this.#state.commit);
+    this.#acceptAppend(from, install, this.#state.commit);
   }
 
-  #onAppendAnswer(from: string, answer: AppendAnswer, nowMs: number): void {
-    if (this.#leadership === undefined || answer.term !== this.term) return;
-    this.#leadership.receive(from, answer, nowMs);
-    this.#settle(nowMs);
+  #onAppendResponse(from: string, response: AppendResponse, nowMs: number): void {
+    if (this.#leadership === undefined || response.term !== this.term) return;
+    this.#leadership.receive(from, response, nowMs);
+    this.#advanceCommit(nowMs);
   }
 
-  /** The sender leads this term. */
-  #obey(leader: string, nowMs: number): void {
-    this.#follow(this.term, leader);
-    this.#heardMs = nowMs;
-    this.#putOff(nowMs);
+  /** Recognizes the sender as leader of the current term and resets the election timer. */
+  #acceptLeader(leader: string, nowMs: number): void {
+    this.#becomeFollower(this.term, leader);
+    this.#leaderContactMs = nowMs;
+    this.#resetElectionTimer(nowMs);
   }
 
   /**
-   * Commits what a majority has stored, if it is of this term: only then no member without it can
-   * be elected (5.4.2, figure 8).
+   * Commits the highest majority-replicated entry, but only if it is from the current term. An
+   * older one could still be overwritten (section 5.4.2, figure 8).
    */
-  #settle(nowMs: number): void {
+  #advanceCommit(nowMs: number): void {
     const leadership = this.#leadership;
     if (leadership === undefined) return;
     const index = leadership.writtenByMajority;
     if (index <= this.#state.commit || this.#state.log.termAt(index) !== this.term) return;
-    this.#state.settle(index);
+    this.#state.commitTo(index);
     leadership.beginReads(nowMs);
   }
 
-  #agree(leader: string, { round }: Append | Install, index: number): void {
-    const answer = { term: this.term, round, agreed: true, index };
-    this.#options.world.send(leader, { type: "raft_append_answer", ...answer });
+  #acceptAppend(leader: string, { round }: Append | Install, index: number): void {
+    const response = { term: this.term, round, agreed: true, index };
+    this.#options.world.send(leader, { type: "raft_append_answer", ...response });
   }
 
-  #disagree(leader: string, { round }: Append | Install, index: number): void {
-    const answer = { term: this.term, round, agreed: false, index };
-    this.#options.world.send(leader, { type: "raft_append_answer", ...answer });
+  #rejectAppend(leader: string, { round }: Append | Install, index: number): void {
+    const response = { term: this.term, round, agreed: false, index };
+    this.#options.world.send(leader, { type: "raft_append_answer", ...response });
   }
 
-  #askForVotes(type: VoteRequest["type"], term: number): void {
+  #requestVotes(type: VoteRequest["type"], term: number): void {
     const { lastIndex, lastTerm } = this.#state.log;
     for (const peer of this.#peers)
       this.#options.world.send(peer, { type, term, lastIndex, lastTerm });
@@ -315,8 +318,8 @@ export class Raft<Ticket> {
     return this.#voters.size >= majorityOf(this.#options.ids.length);
   }
 
-  /** Members draw different times, so that one of them stands first. */
-  #putOff(nowMs: number): void {
+  /** Restarts the election timer with a random timeout to avoid split votes. */
+  #resetElectionTimer(nowMs: number): void {
     const { random, timing } = this.#options;
     this.#dueMs = nowMs + timing.electionMs * (1 + random());
   }

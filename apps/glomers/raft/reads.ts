@@ -1,13 +1,12 @@
 /**
- * Reads of a leader without a log entry (Ongaro's thesis, 6.4): it remembers the commit index, and
- * confirms that it is still the leader with a round of heartbeats that begins after the request.
- * The client may read once the entries up to this index are applied. Requests that arrive during a
- * round share the next one.
+ * ReadIndex reads (Ongaro's thesis, section 6.4). The leader records its commit index and confirms
+ * its leadership with a new heartbeat round. The read proceeds once that index is applied. Reads
+ * that arrive during a round share the next one.
  *
  * @module
  */
 
-/** What became readable: once everything up to `index` is applied. */
+/** Reads that may proceed once the entries up to `index` are applied. */
 export interface Readable<Ticket> {
   readonly tickets: readonly Ticket[];
   readonly index: number;
@@ -15,7 +14,7 @@ export interface Readable<Ticket> {
 
 export class RaftReads<Ticket> {
   #waiting: Ticket[] = [];
-  #underWay: (Readable<Ticket> & { readonly round: number }) | undefined;
+  #inFlight: (Readable<Ticket> & { readonly round: number }) | undefined;
 
   add(ticket: Ticket): void {
     this.#waiting.push(ticket);
@@ -23,25 +22,29 @@ export class RaftReads<Ticket> {
 
   /** Whether a round should begin. */
   get areWaiting(): boolean {
-    return this.#waiting.length > 0 && this.#underWay === undefined;
+    return this.#waiting.length > 0 && this.#inFlight === undefined;
   }
 
   /**
-   * A round begins.
+   * Starts a confirmation round for the queued reads.
    *
-   * @param round The number of its first message: no answer to an earlier one counts.
-   * @param index Up to where the log is settled.
+   * @param round Number of the round's first message; responses to earlier messages do not count.
+   * @param index Current commit index.
    */
   begin(round: number, index: number): void {
-    this.#underWay = { round, index, tickets: this.#waiting };
+    this.#inFlight = { round, index, tickets: this.#waiting };
     this.#waiting = [];
   }
 
-  /** @param round That a majority has answered, or a later one. */
+  /**
+   * Returns the reads that are now confirmed, if any.
+   *
+   * @param round Highest round acknowledged by a majority.
+   */
   confirm(round: number): Readable<Ticket> | undefined {
-    const done = this.#underWay;
+    const done = this.#inFlight;
     if (done === undefined || round < done.round) return undefined;
-    this.#underWay = undefined;
+    this.#inFlight = undefined;
     return done;
   }
 }

@@ -1,35 +1,37 @@
 /**
- * A service whose state is replicated by a Raft cluster of all nodes (raft.ts): every node accepts
- * requests, forwards changes to the leader and answers when it has applied them itself; for reads
- * it asks the leader for the index up to which it must have applied the log. So all answers are
- * linearizable.
+ * Linearizable service replicated with Raft (see raft.ts). Any node accepts requests. It forwards
+ * updates to the leader and responds after applying them locally. For reads, it gets a read index
+ * from the leader and waits until that index is applied.
  *
- * A request waits if there is no leader. After `--patience-ms` it ends with temporarily-unavailable
- * (11) if it certainly did not happen, and with timeout (0) if it may still happen.
+ * Requests wait while there is no leader. After `--patience-ms` they fail with
+ * temporarily-unavailable (11) if they definitely had no effect, or with timeout (0) if the outcome
+ * is indeterminate.
  *
  * ```text
- * --heartbeat-ms N   between messages of a leader [50]
- * --election-ms N    without a leader before a node starts an election [300]
- * --log-max N        entries that are kept before a snapshot replaces them [1000]
- * --patience-ms N    before a request fails
+ * --heartbeat-ms N   heartbeat interval (default: 50)
+ * --election-ms N    election timeout (default: 300)
+ * --log-max N        log entries that trigger a snapshot (default: 1000)
+ * --patience-ms N    request timeout
  * ```
  *
  * @module
  */
 import type { Json } from "../../../robots/engine/json.ts";
 import type { Content, Node } from "../../../robots/node/node.ts";
-import { optionsOf, wholeNumber } from "../../../robots/node/options.ts";
+import { parseOptions, integerOption } from "../../../robots/node/options.ts";
 import { Raft } from "./raft.ts";
 import { RAFT_TYPES, type RaftMessage } from "./messages.ts";
 import { RaftOutbox } from "./outbox.ts";
-import { RaftSessions, type RequestName } from "./sessions.ts";
+import { RaftSessions, type RequestId } from "./sessions.ts";
 import { DiskStorage } from "./storage.ts";
 
-/** What the requests of a service change. It must do the same everywhere: it knows no time and chance. */
+/**
+ * The replicated state machine. It must be deterministic, so it cannot use clocks or randomness.
+ */
 export interface ServiceMachine {
-  /** Carries out a request and returns the answer for its client, which may be an error. */
+  /** Applies an operation and returns the client response, which may be an error. */
   apply(operation: Json): Content;
-  /** The whole state, which must not be changed afterwards. */
+  /** Returns a copy of the state that later operations do not modify. */
   snapshot(): Json;
   restore(state: Json): void;
 }
@@ -37,29 +39,31 @@ export interface ServiceMachine {
 /** The resolution of Raft's timers. */
 const TICK_MS = 10;
 
-/** Before a request is repeated: an answer takes four hops, at most 200 ms at 50 ms a hop. */
+/**
+ * Retransmission delay for forwarded requests. A response takes four hops: 200 ms at 50 ms per hop.
+ */
 const RESEND_MS = 250;
 
-/** Requests of one node that wait. More are refused, so that memory is bounded. */
+/** Maximum pending requests per node, which bounds memory use. */
 const WAITING_MAX = 10_000;
 
-/** The key of the number of incarnations. */
+/** Disk file that stores the generation counter. The name is part of the stored format. */
 const GENERATIONS = "lives";
 
-/** A minute without a leader, or with one request, is no service. */
+/** Upper bound for the timing options. */
 const WAIT_MS_MAX = 60_000;
 
-/** A request in the log, and its source. */
-type Command = { readonly by: RequestName; readonly operation: Json };
+/** A log command: an operation and the id of its request. */
+type Command = { readonly by: RequestId; readonly operation: Json };
 
 interface Update {
   readonly operation: Json;
-  readonly answer: (content: Content) => void;
+  readonly respond: (content: Content) => void;
 }
 
 interface Read {
-  readonly look: () => Content;
-  readonly answer: (content: Content) => void;
+  readonly query: () => Content;
+  readonly respond: (content: Content) => void;
 }
 
 /** A request for a read index. */
@@ -72,7 +76,7 @@ interface Ticket {
 export class RaftService {
   readonly #node: Node;
   readonly #machine: ServiceMachine;
-  readonly #patienceMs: number;
+  readonly #timeoutMs: number;
   readonly #raft: Raft<Ticket>;
   readonly #generation: number;
   readonly #sessions = new RaftSessions();
@@ -80,30 +84,25 @@ export class RaftService {
   readonly #reads = new RaftOutbox<Read>();
   /** Reads that wait until this node has applied the log up to `index`. */
   #lagging: { readonly index: number; readonly numbers: readonly number[] }[] = [];
-  /** Nodes whose clients wait until this leader reports a commit. */
-  readonly #curious = new Set<string>();
+  /** Followers whose forwarded requests have just committed and that need the new commit index. */
+  readonly #toNotify = new Set<string>();
 
-  /** @param patienceMs Somewhat less than the clients'. */
-  constructor(node: Node, machine: ServiceMachine, patienceMs: number) {
-    const options = optionsOf(node.args, {
-      "heartbeat-ms": wholeNumber(50, 1, WAIT_MS_MAX, "between messages of a leader"),
-      "election-ms": wholeNumber(
-        300,
+  /** @param timeoutMs Default request timeout; should be slightly below the client timeout. */
+  constructor(node: Node, machine: ServiceMachine, timeoutMs: number) {
+    const options = parseOptions(node.args, {
+      "heartbeat-ms": integerOption(50, 1, WAIT_MS_MAX, "heartbeat interval"),
+      "election-ms": integerOption(300, 1, WAIT_MS_MAX, "election timeout"),
+      "log-max": integerOption(
+        1000,
         1,
-        WAIT_MS_MAX,
-        "without a leader before it stands for election",
+        1_000_000,
+        "number of log entries that triggers a snapshot",
       ),
-      "log-max": wholeNumber(1000, 1, 1_000_000, "entries before a snapshot takes their place"),
-      "patience-ms": wholeNumber(
-        patienceMs,
-        0,
-        WAIT_MS_MAX,
-        "before a client is told that it does not work out",
-      ),
+      "patience-ms": integerOption(timeoutMs, 0, WAIT_MS_MAX, "request timeout"),
     });
     this.#node = node;
     this.#machine = machine;
-    this.#patienceMs = options["patience-ms"];
+    this.#timeoutMs = options["patience-ms"];
     const [generations = "0"] = node.disk.texts(GENERATIONS);
     this.#generation = Number(generations) + 1;
     node.disk.write(GENERATIONS, [String(this.#generation)]);
@@ -131,17 +130,17 @@ export class RaftService {
     node.every(TICK_MS, () => this.#act((nowMs) => this.#raft.tick(nowMs)));
   }
 
-  /** Changes the state exactly once with a request; resolves with the answer. */
+  /** Submits an operation, which is applied at most once, and resolves with the response. */
   update(operation: Json): Promise<Content> {
     const { promise, resolve } = Promise.withResolvers<Content>();
-    this.#await(this.#updates, { operation, answer: resolve });
+    this.#enqueue(this.#updates, { operation, respond: resolve });
     return promise;
   }
 
-  /** Reads a state that is at least as new as any that was shown before this call. */
-  read(look: () => Content): Promise<Content> {
+  /** Runs `query` on a state that includes every operation completed before this call. */
+  read(query: () => Content): Promise<Content> {
     const { promise, resolve } = Promise.withResolvers<Content>();
-    this.#await(this.#reads, { look, answer: resolve });
+    this.#enqueue(this.#reads, { query, respond: resolve });
     return promise;
   }
 
@@ -159,25 +158,28 @@ export class RaftService {
     );
     node.on<Omit<Ticket, "node"> & { readonly index: number }>("raft_readable", ({ src, body }) =>
       this.#fromPeer(src, () => {
-        // Numbers of an earlier incarnation do not count.
-        if (body.generation === this.#generation) this.#wasReadable(body.numbers, body.index);
+        // Request numbers restart in each generation, so ignore responses for earlier ones.
+        if (body.generation === this.#generation) this.#onReadIndex(body.numbers, body.index);
       }),
     );
   }
 
   #fromPeer(src: string, action: (nowMs: number) => void): void {
     if (!this.#node.peers.includes(src))
-      throw this.#node.error("not-supported", "only nodes of the cluster may ask this");
+      throw this.#node.error("not-supported", "only cluster members may send Raft messages");
     this.#act(action);
   }
 
-  /** Does something with the member, and then whatever follows from it. */
+  /**
+   * Runs a Raft action, then forwards pending requests, announces commits and completes ready
+   * reads.
+   */
   #act(action: (nowMs: number) => void): void {
     const nowMs = this.#node.now();
     action(nowMs);
-    this.#push(nowMs);
-    for (const node of this.#curious) this.#raft.inform(node, nowMs);
-    this.#curious.clear();
+    this.#forward(nowMs);
+    for (const node of this.#toNotify) this.#raft.notifyCommit(node, nowMs);
+    this.#toNotify.clear();
     const { applied } = this.#raft.state;
     const ready = this.#lagging.filter(({ index }) => index <= applied);
     if (ready.length === 0) return;
@@ -185,69 +187,74 @@ export class RaftService {
     for (const { numbers } of ready)
       for (const number of numbers) {
         const read = this.#reads.take(number)?.value;
-        read?.answer(read.look());
+        read?.respond(read.query());
       }
   }
 
-  /** Sends the leader all new requests. */
-  #push(nowMs: number): void {
-    const { leader: who, term } = this.#raft;
-    if (who === undefined) return;
-    const isOwn = who === this.#node.id;
-    // What a leader has taken it has until it is one no more.
-    const resendMs = isOwn ? Infinity : RESEND_MS;
-    const updates = this.#updates.due({ who, term }, resendMs, nowMs);
+  /** Forwards new and overdue requests to the leader. */
+  #forward(nowMs: number): void {
+    const { leader, term } = this.#raft;
+    if (leader === undefined) return;
+    const isLeader = leader === this.#node.id;
+    // Local proposals cannot be lost within a term, so they need no retransmission.
+    const resendMs = isLeader ? Infinity : RESEND_MS;
+    const updates = this.#updates.due({ id: leader, term }, resendMs, nowMs);
     if (updates.length > 0) {
       const open = this.#updates.firstOpen;
       const commands = updates.map(([number, { operation }]): Command => {
         return { by: [this.#node.id, this.#generation, number, open], operation };
       });
-      if (isOwn) this.#raft.propose(commands, nowMs);
-      else this.#node.send(who, { type: "raft_propose", commands });
+      if (isLeader) this.#raft.propose(commands, nowMs);
+      else this.#node.send(leader, { type: "raft_propose", commands });
     }
-    const numbers = this.#reads.due({ who, term }, resendMs, nowMs).map(([number]) => number);
+    const numbers = this.#reads
+      .due({ id: leader, term }, resendMs, nowMs)
+      .map(([number]) => number);
     if (numbers.length === 0) return;
     const { id: node } = this.#node;
-    if (isOwn) this.#raft.read({ node, generation: this.#generation, numbers }, nowMs);
-    else this.#node.send(who, { type: "raft_read", generation: this.#generation, numbers });
+    if (isLeader) this.#raft.read({ node, generation: this.#generation, numbers }, nowMs);
+    else this.#node.send(leader, { type: "raft_read", generation: this.#generation, numbers });
   }
 
-  #await<T extends Update | Read>(outbox: RaftOutbox<T>, request: T): void {
+  #enqueue<T extends Update | Read>(outbox: RaftOutbox<T>, request: T): void {
     if (outbox.size >= WAITING_MAX)
-      throw this.#node.error("temporarily-unavailable", `${WAITING_MAX} requests wait`);
+      throw this.#node.error(
+        "temporarily-unavailable",
+        `too many pending requests (limit ${WAITING_MAX})`,
+      );
     const number = outbox.add(request);
     this.#act(() => {});
-    this.#node.after(this.#patienceMs, () => {
-      const ended = outbox.take(number);
-      if (ended === undefined) return;
-      const isSure = !ended.wasSent || "look" in request;
-      const error = isSure
-        ? this.#node.error("temporarily-unavailable", "no leader could be asked")
-        : this.#node.error("timeout", "no majority has confirmed it: it may happen yet");
-      request.answer({ type: "error", code: error.code, text: error.message });
+    this.#node.after(this.#timeoutMs, () => {
+      const expired = outbox.take(number);
+      if (expired === undefined) return;
+      const isDefinite = !expired.wasSent || "query" in request;
+      const error = isDefinite
+        ? this.#node.error("temporarily-unavailable", "no leader is available")
+        : this.#node.error("timeout", "request timed out and may still take effect");
+      request.respond({ type: "error", code: error.code, text: error.message });
     });
   }
 
   #apply({ by, operation }: Command): void {
     const [node, generation, number] = by;
-    if (this.#raft.role === "leader" && node !== this.#node.id) this.#curious.add(node);
+    if (this.#raft.role === "leader" && node !== this.#node.id) this.#toNotify.add(node);
     if (!this.#sessions.admit(by)) return;
-    const answer = this.#machine.apply(operation);
+    const response = this.#machine.apply(operation);
     if (node !== this.#node.id || generation !== this.#generation) return;
-    this.#updates.take(number)?.value.answer(answer);
+    this.#updates.take(number)?.value.respond(response);
   }
 
   #restore([sessions, state]: readonly [Json, Json]): void {
-    this.#sessions.become(sessions);
+    this.#sessions.restore(sessions);
     this.#machine.restore(state);
   }
 
   #sendReadable({ node, generation, numbers }: Ticket, index: number): void {
-    if (node === this.#node.id) this.#wasReadable(numbers, index);
+    if (node === this.#node.id) this.#onReadIndex(numbers, index);
     else this.#node.send(node, { type: "raft_readable", generation, numbers, index });
   }
 
-  #wasReadable(numbers: readonly number[], index: number): void {
+  #onReadIndex(numbers: readonly number[], index: number): void {
     this.#lagging.push({ index, numbers });
   }
 }

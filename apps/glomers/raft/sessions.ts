@@ -1,38 +1,38 @@
 /**
- * Which requests a replicated state has carried out. Nodes repeat requests and networks duplicate
- * them, so a request may be in the log more than once. Each is identified by its node, the node's
- * incarnation, and a number. It also contains the first number that is still open, so that earlier
- * ones can be forgotten and never happen late.
+ * Deduplicates requests, which can appear in the log more than once because of retransmission or
+ * network duplicates. A request is identified by node, generation and number. It also carries the
+ * node's lowest pending number, so that earlier requests can be discarded and never applied late.
  *
- * All members have the same sessions, because they are part of the state (Ongaro's thesis, 6.3).
- * Results are not stored: a node answers its client when it applies the request itself.
+ * Sessions are part of the replicated state (Ongaro's thesis, section 6.3). Responses are not
+ * cached, because each node responds when it applies the request itself.
  *
  * @module
  */
 import type { Json } from "../../../robots/engine/json.ts";
 
-/** Names a request. Lives and numbers count from 1; an array is shorter in each entry of a log. */
-export type RequestName = readonly [node: string, generation: number, number: number, open: number];
+/** Identifies a request. Generations and numbers start at 1. A tuple keeps log entries small. */
+export type RequestId = readonly [node: string, generation: number, number: number, open: number];
 
 interface Session {
   readonly generation: number;
   open: number;
-  /** From `open` on. */
+  /** Numbers of applied requests at or above `open`. */
   readonly done: Set<number>;
 }
 
 export class RaftSessions {
-  /** By node: its latest incarnation. */
+  /** Session of each node's latest generation. */
   readonly #sessions = new Map<string, Session>();
 
-  /** Whether the request is to be carried out now: it has not been, and it may. It counts as done. */
-  admit([node, generation, number, open]: RequestName): boolean {
+  /** Returns true and marks the request as applied, unless it is a duplicate or stale. */
+  admit([node, generation, number, open]: RequestId): boolean {
     let session = this.#sessions.get(node);
     if (session === undefined || generation > session.generation) {
       session = { generation, open: 0, done: new Set() };
       this.#sessions.set(node, session);
     }
-    // No client waits for requests of an earlier incarnation, and its sessions are forgotten.
+    // Requests from earlier generations can no longer be deduplicated, and no client is waiting for
+    // them.
     if (generation < session.generation || number < session.open || session.done.has(number))
       return false;
     session.done.add(number);
@@ -43,7 +43,7 @@ export class RaftSessions {
     return true;
   }
 
-  /** For a snapshot: [node, life, open, done] of each. */
+  /** Serializes each session as `[node, generation, open, done]` for a snapshot. */
   toJson(): Json {
     return [...this.#sessions].map(([node, { generation, open, done }]) => [
       node,
@@ -54,7 +54,7 @@ export class RaftSessions {
   }
 
   /** Restores the result of {@linkcode toJson}. */
-  become(sessions: Json): void {
+  restore(sessions: Json): void {
     this.#sessions.clear();
     const all = sessions as readonly (readonly [string, number, number, readonly number[]])[];
     for (const [node, generation, open, done] of all)

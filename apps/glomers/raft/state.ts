@@ -1,30 +1,30 @@
 /**
- * What one member has: its ballot, its log, how much of it is settled and applied, and the snapshot that
- * stands for its beginning. Each change is written down before it is made.
+ * A Raft member's term and vote, log, commit and applied indexes, and snapshot. Changes are
+ * persisted before they take effect.
  *
  * @module
  */
 import type { Json } from "../../../robots/engine/json.ts";
 import { RaftLog } from "./log.ts";
 import type { RaftEntry, Snapshot } from "./messages.ts";
-import type { Ballot, Memory, RaftStorage } from "./storage.ts";
+import type { Ballot, PersistedState, RaftStorage } from "./storage.ts";
 
-/** The state that the log produces. */
+/** The state machine to which committed commands are applied. */
 export interface StateMachine {
-  /** A command is settled. Each comes once in a life, in the same order everywhere. */
+  /** Applies a committed command. Called once per command and generation, in log order. */
   apply(command: Json): void;
-  /** The state after all commands so far, which must not be changed afterwards. */
+  /** Returns a copy of the state that later commands do not modify. */
   snapshot(): Json;
   /** Replaces the state with that of a snapshot. */
   restore(state: Json): void;
 }
 
 export interface RaftStateOptions {
-  /** From the previous incarnation. */
-  readonly memory: Memory;
+  /** State recovered from storage. */
+  readonly memory: PersistedState;
   readonly storage: RaftStorage;
   readonly machine: StateMachine;
-  /** Entries that are settled before a snapshot takes the place of half of them. */
+  /** Number of applied entries that triggers a snapshot and compaction of half of them. */
   readonly logMax: number;
 }
 
@@ -51,8 +51,8 @@ export class RaftState {
     return this.#ballot;
   }
 
-  /** Changes go through this class. */
-  get log(): Omit<RaftLog, "write" | "cut"> {
+  /** Read-only view of the log. */
+  get log(): Omit<RaftLog, "write" | "compact"> {
     return this.#log;
   }
 
@@ -60,7 +60,7 @@ export class RaftState {
     return this.#snapshot;
   }
 
-  /** Up to where the log is settled: it will never change there, on any member. */
+  /** The commit index. Entries up to it never change on any member. */
   get commit(): number {
     return this.#commit;
   }
@@ -69,27 +69,28 @@ export class RaftState {
     return this.#applied;
   }
 
-  /** Begins a term, or votes in it. */
-  cast(ballot: Ballot): void {
+  /** Persists a new term or vote. */
+  setBallot(ballot: Ballot): void {
     this.#options.storage.saveBallot(ballot);
     this.#ballot = ballot;
   }
 
   /**
-   * Has these entries from `index` on. Those that are there stay: a late message must not shorten the log.
+   * Stores entries starting at `index`. Matching entries are kept, so that a delayed message cannot
+   * truncate the log.
    */
-  take(index: number, entries: readonly RaftEntry[]): void {
+  append(index: number, entries: readonly RaftEntry[]): void {
     const first = entries.findIndex(({ term }, i) => this.#log.termAt(index + i) !== term);
     if (first < 0) return;
     const at = index + first;
-    if (at <= this.#commit) throw new Error(`entry ${at} is settled and must not be replaced`);
+    if (at <= this.#commit) throw new Error(`cannot replace entry ${at}: already committed`);
     const fresh = entries.slice(first);
     this.#options.storage.saveEntries(at, fresh);
     this.#log.write(at, fresh);
   }
 
-  /** Applies the committed entries. */
-  settle(index: number): void {
+  /** Advances the commit index and applies the newly committed entries. */
+  commitTo(index: number): void {
     this.#commit = Math.max(this.#commit, index);
     while (this.#applied < this.#commit) {
       const { command } = this.#log.at(++this.#applied)!;
@@ -98,12 +99,13 @@ export class RaftState {
     this.#compact();
   }
 
-  /** Takes the place of all that was applied, when it is further. */
+  /** Installs a snapshot if it is ahead of the commit index. */
   install(snapshot: Snapshot): void {
     const { index, term, state } = snapshot;
     if (index <= this.#commit) return;
-    // What comes after it may be settled: with others that lack it only this member has it.
-    if (this.#log.termAt(index) === term) this.#log.cut(index);
+    // Keep later entries if the log matches, since this member may be part of the majority that
+    // committed them.
+    if (this.#log.termAt(index) === term) this.#log.compact(index);
     else this.#log = new RaftLog({ index, term });
     this.#options.storage.saveSnapshot(snapshot, this.#log, this.#ballot);
     this.#snapshot = snapshot;
@@ -111,13 +113,16 @@ export class RaftState {
     this.#options.machine.restore(state);
   }
 
-  /** Half of what may be kept is kept: followers that lag a little need no snapshot. */
+  /**
+   * Takes a snapshot but keeps `logMax / 2` entries, so that slightly lagging followers can catch
+   * up from the log.
+   */
   #compact(): void {
     const { logMax, storage, machine } = this.#options;
     if (this.#applied - this.#log.base.index <= logMax) return;
     const term = this.#log.termAt(this.#applied)!;
     this.#snapshot = { index: this.#applied, term, state: machine.snapshot() };
-    this.#log.cut(this.#applied - Math.floor(logMax / 2));
+    this.#log.compact(this.#applied - Math.floor(logMax / 2));
     storage.saveSnapshot(this.#snapshot, this.#log, this.#ballot);
   }
 }

@@ -1,7 +1,6 @@
 /**
- * What a member of a Raft cluster must never forget: its term, its vote, its log and the snapshot that
- * stands for the beginning of it. All is in one journal on the disk of its node, so that a snapshot and
- * the log after it change in one step.
+ * Persistent Raft state: term, vote, log and snapshot. One journal holds all of it, so that a
+ * snapshot and the remaining log are replaced atomically.
  *
  * @module
  */
@@ -10,29 +9,32 @@ import type { Disk } from "../../../robots/storage/disk_contract.ts";
 import { type LogBase, RaftLog } from "./log.ts";
 import type { RaftEntry, Snapshot } from "./messages.ts";
 
-/** The highest known term, and the vote in it. */
+/** The current term and the vote cast in it. */
 export interface Ballot {
   readonly term: number;
   readonly vote?: string;
 }
 
-/** Each change is durable when the call returns. */
+/** Storage for Raft state. Each change is durable when the call returns. */
 export interface RaftStorage {
   saveBallot(ballot: Ballot): void;
-  /** Entries from `index` on: what stood there and after it goes. */
+  /** Replaces all entries from `index` onward. */
   saveEntries(index: number, entries: readonly RaftEntry[]): void;
   /** Stores a snapshot and the remaining log. */
   saveSnapshot(snapshot: Snapshot, log: Pick<RaftLog, "base" | "from">, ballot: Ballot): void;
 }
 
-/** The data of the previous incarnation. */
-export interface Memory {
+/** State recovered from storage on startup. */
+export interface PersistedState {
   readonly ballot: Ballot;
   readonly snapshot: Snapshot | undefined;
   readonly log: RaftLog;
 }
 
-/** A record of the journal. The last ballot counts; entries replace those of the same index and after. */
+/**
+ * A journal record. On replay, the last ballot wins and entries replace the log from their index
+ * onward.
+ */
 type JournalRecord =
   | { readonly ballot: Ballot }
   | { readonly at: number; readonly entries: readonly RaftEntry[] }
@@ -47,17 +49,17 @@ export class DiskStorage implements RaftStorage {
     this.#disk = disk;
   }
 
-  load(): Memory {
+  load(): PersistedState {
     let ballot: Ballot = { term: 0 };
     let snapshot: Snapshot | undefined;
     let log = new RaftLog();
     for (const text of this.#disk.texts(JOURNAL)) {
-      const written = parseJson(text) as JournalRecord;
-      if ("ballot" in written) ({ ballot } = written);
-      else if ("entries" in written) log.write(written.at, written.entries);
+      const record = parseJson(text) as JournalRecord;
+      if ("ballot" in record) ({ ballot } = record);
+      else if ("entries" in record) log.write(record.at, record.entries);
       else {
-        ({ snapshot } = written);
-        log = new RaftLog(written.base);
+        ({ snapshot } = record);
+        log = new RaftLog(record.base);
       }
     }
     return { ballot, snapshot, log };

@@ -1,8 +1,7 @@
 /**
- * Transactions that read lists and append to them, strict serializable on any number of nodes,
- * available while a majority of them is connected: a Raft cluster (raft/service.ts, which has the
- * options). A transaction is one log entry, so transactions happen one after the other in the order
- * of the log; one that only reads uses a state that is new enough, and needs no entry.
+ * Strict serializable list-append transactions on Raft, available while a majority is connected.
+ * Each transaction is one log entry, so transactions execute serially. Read-only transactions use
+ * ReadIndex instead. See raft/service.ts for the options.
  *
  * @module
  */
@@ -10,16 +9,16 @@ import { type Json, stringifyJson } from "../../../robots/engine/json.ts";
 import type { Content, Node } from "../../../robots/node/node.ts";
 import { RaftService, type ServiceMachine } from "../raft/service.ts";
 
-/** Clients of transactions wait five seconds. */
-const PATIENCE_MS = 4500;
+/** Just under the five-second timeout of transaction clients. */
+const REQUEST_TIMEOUT_MS = 4500;
 
-/** A read with null, or an append. Keys are any JSON, mostly numbers. */
+/** A read (with a `null` value) or an append. Keys may be any JSON value. */
 export type ListStep = readonly [f: "r" | "append", key: Json, value: Json];
 
 export class Lists implements ServiceMachine {
   #lists = new Map<string, Json[]>();
 
-  /** Carries out a transaction as a whole; its reads include its own appends. */
+  /** Executes a transaction atomically. Its reads observe its own appends. */
   apply(operation: Json): Content {
     const txn = (operation as readonly ListStep[]).map((step): ListStep => {
       const [f, key, value] = step;
@@ -33,7 +32,7 @@ export class Lists implements ServiceMachine {
     return { type: "txn_ok", txn };
   }
 
-  /** Copied: lists grow while snapshots wait to be sent. */
+  /** Copies the lists, because they keep growing while the snapshot waits to be sent. */
   snapshot(): Json {
     return [...this.#lists].map(([name, list]) => [name, [...list]]);
   }
@@ -51,14 +50,14 @@ export class Lists implements ServiceMachine {
 
 export default function txnListAppend(node: Node): void {
   const lists = new Lists();
-  const service = new RaftService(node, lists, PATIENCE_MS);
+  const service = new RaftService(node, lists, REQUEST_TIMEOUT_MS);
   node.on<{ txn?: unknown }>("txn", ({ body: { txn } }) => {
     if (!isTransaction(txn)) {
-      const must = 'txn must be a list of ["r", key, null] and ["append", key, value]';
-      throw node.error("malformed-request", must);
+      const reason = 'txn must be an array of ["r", key, null] and ["append", key, value]';
+      throw node.error("malformed-request", reason);
     }
-    const onlyReads = txn.every(([f]) => f === "r");
-    return onlyReads ? service.read(() => lists.apply(txn)) : service.update(txn);
+    const isReadOnly = txn.every(([f]) => f === "r");
+    return isReadOnly ? service.read(() => lists.apply(txn)) : service.update(txn);
   });
 }
 

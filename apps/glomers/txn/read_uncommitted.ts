@@ -1,6 +1,7 @@
 /**
- * Challenge 6b, totally available read uncommitted: it is given more, as more costs nothing here
- * (txn_node.ts). Writes have one order, so there is no dirty write, and no dirty read either.
+ * Challenge 6b, totally available read uncommitted. It reuses the read committed node
+ * (txn_node.ts), since the stronger guarantee costs nothing extra and rules out both dirty writes
+ * and dirty reads.
  *
  * @module
  */

@@ -1,53 +1,51 @@
 /**
- * Transactions on registers that a node carries out at once, without asking other nodes. All reads
- * see one state and the transaction's own writes. The writes are committed together with one
- * timestamp of a hybrid clock, later than all that was seen here, and they reach other nodes
- * together (txn_register.ts).
+ * Register transactions that execute locally without coordination. Reads observe one snapshot plus
+ * the transaction's own writes. Writes share one hybrid logical clock timestamp and replicate as a
+ * unit (see txn_register.ts).
  *
- * The write with the latest timestamp wins at every node. So writes have one order, a transaction
- * only reads writes that are earlier in it, and there are no cycles (G0, G1c). Writes that were not
- * committed, or that the same transaction replaced, are never visible (G1a, G1b): this is read
- * committed. Transactions are also never visible in part: read atomic (Bailis, Fekete, Ghodsi,
- * Hellerstein and Stoica 2014, "Scalable Atomic Visibility with RAMP Transactions"). Lost updates
- * are possible: two transactions may both read the same value and write, because nodes lag behind.
+ * The latest timestamp wins on every node, so writes are totally ordered, transactions read only
+ * earlier writes, and there are no cycles (G0, G1c). Aborted and intermediate writes are never
+ * visible (G1a, G1b), which gives read committed. Transactions are never partially visible, which
+ * gives read atomic (Bailis, Fekete, Ghodsi, Hellerstein and Stoica 2014, "Scalable Atomic
+ * Visibility with RAMP Transactions"). Lost updates are possible because replicas lag.
  *
  * @module
  */
 import { TxnRegister } from "../../../robots/crdt/txn_register.ts";
 import { parseJson, stringifyJson } from "../../../robots/engine/json.ts";
 
-/** A read with `null`, or a write. Keys are any JSON, mostly numbers. */
+/** A read (with a `null` value) or a write. Keys may be any JSON value. */
 export type TxnStep = readonly [f: "r" | "w", key: unknown, value: unknown];
 
 export class TxnReplica {
   readonly registers: TxnRegister;
 
-  /** @param name Of this incarnation of the node, which must be the only one to use it. */
+  /** @param name Writer name, unique across nodes and generations. */
   constructor(name: string) {
     this.registers = new TxnRegister(name);
   }
 
   /**
-   * Carries out a transaction, as a whole and for good.
+   * Executes and commits a transaction atomically.
    *
-   * @returns Its operations; reads have their values, `null` for registers that were never written.
+   * @returns The operations with read values filled in; `null` for registers that were never
+   *   written.
    */
-  perform(operations: readonly TxnStep[], nowMs: number): TxnStep[] {
+  execute(operations: readonly TxnStep[], nowMs: number): TxnStep[] {
     const written = new Map<string, Uint8Array>();
-    const performed = operations.map((operation): TxnStep => {
+    const results = operations.map((operation): TxnStep => {
       const [f, key, value] = operation;
       const register = stringifyJson(key);
-      if (f === "r")
-        return [f, key, decoded(written.get(register) ?? this.registers.get(register))];
-      written.set(register, encoded(value));
+      if (f === "r") return [f, key, decode(written.get(register) ?? this.registers.get(register))];
+      written.set(register, encode(value));
       return operation;
     });
     if (written.size > 0) this.registers.commit(written, nowMs);
-    return performed;
+    return results;
   }
 }
 
-/** The operations of a request; `undefined` when it is no transaction. */
+/** Validates a request's operations. Returns `undefined` if they are malformed. */
 export function parseTransaction(txn: unknown): readonly TxnStep[] | undefined {
   return Array.isArray(txn) && txn.every(isOperation) ? txn : undefined;
 }
@@ -57,10 +55,10 @@ function isOperation(value: unknown): value is TxnStep {
   return value[0] === "r" || value[0] === "w";
 }
 
-function encoded(value: unknown): Uint8Array {
+function encode(value: unknown): Uint8Array {
   return new TextEncoder().encode(stringifyJson(value));
 }
 
-function decoded(bytes: Uint8Array | undefined): unknown {
+function decode(bytes: Uint8Array | undefined): unknown {
   return bytes === undefined ? null : parseJson(new TextDecoder().decode(bytes));
 }

@@ -1,6 +1,6 @@
 /**
- * Challenge 6a, transactions on one node: as on many (txn_node.ts). Without peers nothing is sent, and
- * transactions happen one after the other: with one node that is strict serializability.
+ * Challenge 6a, single-node transactions. It reuses the multi-node program (txn_node.ts), which on
+ * one node executes transactions serially and is therefore strict serializable.
  *
  * @module
  */

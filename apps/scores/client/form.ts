@@ -1,55 +1,60 @@
 /**
- * The form that sets a score.
+ * Score submission form.
  *
  * @module
  */
 import { find } from "../../../coordinator/ui/web/client/dom.ts";
-import { ask, type ScoresBrowser } from "./browser.ts";
+import { request } from "./request.ts";
 
 const PLAYER_KEY = "player";
 
-/** @param changed Called when there is something new to show. */
-export function listenToForm(browser: ScoresBrowser, changed: () => void): void {
-  const [player, score, token, answer] = ["#player", "#score", "#token", "#answer"].map((each) =>
-    find(browser, each),
-  ) as [Field, Field, Field, Field];
-  player.value = browser.localStorage.getItem(PLAYER_KEY) ?? "";
-  player.addEventListener("input", changed);
-  const tell = (text: string, isGood: boolean): void => {
-    answer.textContent = text;
-    answer.className = isGood ? "hint" : "failed";
+/**
+ * Attaches the form's event handlers.
+ *
+ * @param onChange Called when the leaderboard needs a refresh.
+ */
+export function listenToForm(onChange: () => void): void {
+  const player = find("#player", HTMLInputElement);
+  const score = find("#score", HTMLInputElement);
+  const token = find("#token", HTMLInputElement);
+  const status = find("#answer");
+  player.value = localStorage.getItem(PLAYER_KEY) ?? "";
+  player.addEventListener("input", onChange);
+  const showStatus = (text: string, isOk: boolean): void => {
+    status.textContent = text;
+    status.className = isOk ? "hint" : "failed";
   };
   const save = async (): Promise<void> => {
     const query = `playerId=${encodeURIComponent(player.value)}&score=${score.value}`;
     const headers = {
-      // So the node knows its own page, whatever proxies do.
+      // A JSON content type passes the CSRF check even behind a proxy that rewrites Host.
       "content-type": "application/json",
       ...(token.value !== "" && { authorization: `Bearer ${token.value}` }),
     };
-    const response = await ask(browser, `update?${query}`, { method: "POST", headers });
+    const response = await request(`update?${query}`, { method: "POST", headers });
     if (response.ok) {
-      // Not always what was sent: scores may be added up, or the best one stands.
+      // With the sum and max rules, the stored score can differ from the submitted one.
       const state = (await response.json()) as Record<string, { readonly score: number }>;
       const [[id, { score: now }]] = Object.entries(state) as [[string, { score: number }]];
-      return tell(`${id} has ${now.toLocaleString("en-US")}`, true);
+      return showStatus(`${id} has ${now.toLocaleString("en-US")}`, true);
     }
     const { error } = (await response.json()) as { readonly error: string };
     const needsToken = response.status === 401;
-    if (needsToken) find(browser, "#token-label").hidden = false;
-    const wrongToken = token.value === "" ? "This needs the token" : "This is not the token";
-    tell(needsToken ? wrongToken : error, false);
+    if (needsToken) find("#token-label").hidden = false;
+    const tokenError = token.value === "" ? "Token required" : "Invalid token";
+    showStatus(needsToken ? tokenError : error, false);
   };
   let isSaving = false;
-  find(browser, "#form").addEventListener("submit", (event) => {
+  find("#form").addEventListener("submit", (event) => {
     event.preventDefault();
-    // Points would be added twice by somebody who is impatient.
+    // Ignore double submits, which would add points twice.
     if (isSaving) return;
     isSaving = true;
-    browser.localStorage.setItem(PLAYER_KEY, player.value);
+    localStorage.setItem(PLAYER_KEY, player.value);
     save()
-      .catch(() => tell("The node does not answer: look whether it is saved", false))
+      .catch(() =>
+        showStatus("No response from the node. Check whether the score was saved.", false),
+      )
       .finally(() => void (isSaving = false));
   });
 }
-
-type Field = ReturnType<typeof find>;

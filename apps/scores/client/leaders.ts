@@ -1,10 +1,10 @@
 /**
- * The table of players: the best ones, those around one player, or those whose name was searched for.
+ * Leaderboard table: shows the top players, a player's neighbors, or search results.
  *
  * @module
  */
-import { element, find, type PageElement } from "../../../coordinator/ui/web/client/dom.ts";
-import { ask, type ScoresBrowser } from "./browser.ts";
+import { element, find } from "../../../coordinator/ui/web/client/dom.ts";
+import { request } from "./request.ts";
 
 interface Player {
   readonly rank: number;
@@ -12,94 +12,93 @@ interface Player {
   readonly score: number;
 }
 
-const SHOWN_MAX = 100;
+const ROWS_MAX = 100;
 
-/** How many are shown around one player, with him. */
-const AROUND = 21;
+/** Number of rows in the "Around me" view, including the player. */
+const AROUND_ROWS = 21;
 
 export class Leaders {
-  readonly #browser: ScoresBrowser;
-  readonly #me: PageElement;
-  readonly #search: PageElement;
-  readonly #around: PageElement;
-  readonly #top: PageElement;
-  readonly #changed: () => void;
+  readonly #me: HTMLInputElement;
+  readonly #search: HTMLInputElement;
+  readonly #around: HTMLElement;
+  readonly #top: HTMLElement;
+  readonly #onChange: () => void;
   #isAround = false;
 
-  /** @param changed Called when there is something else to show. */
-  constructor(browser: ScoresBrowser, changed: () => void) {
-    this.#browser = browser;
-    this.#changed = changed;
-    this.#me = find(browser, "#player");
-    this.#search = find(browser, "#search");
-    this.#top = find(browser, "#top");
-    this.#around = find(browser, "#around");
-    this.#top.addEventListener("click", () => this.#turn(false));
-    this.#around.addEventListener("click", () => this.#turn(true));
-    this.#search.addEventListener("input", changed);
-    browser.document.documentElement.addEventListener("keydown", (event) => {
-      if (event.key === "Escape" && this.#search.value !== "") this.#turn(this.#isAround);
-      if (event.key !== "/" || event.target.tagName === "INPUT") return;
+  /** @param onChange Called when the table needs a refresh. */
+  constructor(onChange: () => void) {
+    this.#onChange = onChange;
+    this.#me = find("#player", HTMLInputElement);
+    this.#search = find("#search", HTMLInputElement);
+    this.#top = find("#top");
+    this.#around = find("#around");
+    this.#top.addEventListener("click", () => this.#setView(false));
+    this.#around.addEventListener("click", () => this.#setView(true));
+    this.#search.addEventListener("input", onChange);
+    document.documentElement.addEventListener("keydown", (event) => {
+      if (event.key === "Escape" && this.#search.value !== "") this.#setView(this.#isAround);
+      if (event.key !== "/" || (event.target as Element).tagName === "INPUT") return;
       event.preventDefault();
       this.#search.focus();
     });
   }
 
-  /** Asks the node, and shows what it answers. Rejects when it does not. */
-  async look(): Promise<void> {
-    const asked = this.#query;
-    const answer = await ask(this.#browser, `leaderboard?${asked}`);
-    const isKnown = answer.status !== 404;
-    if (isKnown && !answer.ok) throw new Error(`the node answers ${answer.status}`);
-    const { players = [] } = (await answer.json()) as { readonly players?: readonly Player[] };
-    // Somebody may have typed on.
-    if (asked === this.#query) this.#show(players);
+  /** Fetches and renders the leaderboard. Rejects if the request fails. */
+  async refresh(): Promise<void> {
+    const query = this.#query;
+    const response = await request(`leaderboard?${query}`);
+    const isKnown = response.status !== 404;
+    if (isKnown && !response.ok)
+      throw new Error(`cannot load leaderboard: HTTP ${response.status}`);
+    const { players = [] } = (await response.json()) as { readonly players?: readonly Player[] };
+    // Discard the response if the query changed in the meantime.
+    if (query === this.#query) this.#render(players);
   }
 
-  #turn(isAround: boolean): void {
+  #setView(isAround: boolean): void {
     this.#isAround = isAround;
     this.#search.value = "";
     this.#around.setAttribute("aria-pressed", String(isAround));
     this.#top.setAttribute("aria-pressed", String(!isAround));
-    this.#changed();
+    this.#onChange();
   }
 
   get #query(): string {
     const search = encodeURIComponent(this.#search.value);
-    if (search !== "" || !this.#isAround) return `limit=${SHOWN_MAX}&search=${search}`;
-    return `limit=${AROUND}&around=${encodeURIComponent(this.#me.value)}`;
+    if (search !== "" || !this.#isAround) return `limit=${ROWS_MAX}&search=${search}`;
+    return `limit=${AROUND_ROWS}&around=${encodeURIComponent(this.#me.value)}`;
   }
 
-  #show(players: readonly Player[]): void {
-    find(this.#browser, "#players").replaceChildren(...players.map((each) => this.#rowOf(each)));
-    find(this.#browser, "table").hidden = players.length === 0;
-    const nobody = find(this.#browser, "#nobody");
-    nobody.hidden = players.length > 0;
-    nobody.textContent = this.#whyNobody;
+  #render(players: readonly Player[]): void {
+    find("#players").replaceChildren(...players.map((each) => this.#rowOf(each)));
+    find("table").hidden = players.length === 0;
+    const placeholder = find("#empty");
+    placeholder.hidden = players.length > 0;
+    placeholder.textContent = this.#emptyMessage;
   }
 
-  get #whyNobody(): string {
-    if (this.#search.value !== "") return `There is no “${this.#search.value}” in any name.`;
-    if (this.#isAround) return "You have no score yet. Say who you are under Player, and save one.";
-    return "Nobody has a score yet. Save the first one.";
+  get #emptyMessage(): string {
+    if (this.#search.value !== "") return `No players match “${this.#search.value}”.`;
+    if (this.#isAround)
+      return "You have no score yet. Enter your name under Player and save a score.";
+    return "No scores yet. Save the first one.";
   }
 
-  #rowOf({ rank, id, score }: Player): PageElement {
-    const browser = this.#browser;
-    const row = element(browser, "tr", "", id === this.#me.value ? "me" : "");
-    const name = element(browser, "td");
-    const choose = element(browser, "button", id);
+  #rowOf({ rank, id, score }: Player): HTMLElement {
+    const row = element("tr", "", id === this.#me.value ? "me" : "");
+    const name = element("td");
+    const choose = element("button", id);
     choose.setAttribute("type", "button");
     choose.setAttribute("title", id);
     choose.addEventListener("click", () => {
       this.#me.value = id;
-      this.#turn(true);
+      this.#setView(true);
     });
     name.append(choose);
     row.append(
-      element(browser, "td", rank.toLocaleString("en-US"), "number"),
+      element("td", rank.toLocaleString("en-US"), "number"),
       name,
-      element(browser, "td", score.toLocaleString("en-US"), "number"),
+      element("td", score.toLocaleString("en-US"), "number"),
     );
     return row;
   }

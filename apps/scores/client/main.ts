@@ -1,55 +1,60 @@
 /**
- * The program of the leaderboard's page. It asks for all that it shows every two seconds, and at once when an event says
- * that something has changed: proxies hold events up, and another node may answer than the one that sent them.
+ * Entry point of the leaderboard page. It refreshes on every change event and also polls every two
+ * seconds, because proxies can delay events and a load balancer can route the refresh to a node
+ * that is behind.
  *
  * @module
  */
-import type { EventSource, ScoresBrowser } from "./browser.ts";
 import { listenToForm } from "./form.ts";
 import { Leaders } from "./leaders.ts";
 import { Nodes } from "./nodes.ts";
 
-/** Between two looks while scores change. */
+/** Minimum delay between refreshes. */
 const PAUSE_MS = 200;
 
-/** Between two looks otherwise. */
+/** Polling interval when no events arrive. */
 const IDLE_MS = 2000;
 
-export function start(browser: ScoresBrowser): void {
+function start(): void {
   let wake: (() => void) | undefined;
-  const changed = (): void => wake?.();
-  const leaders = new Leaders(browser, changed);
-  const nodes = new Nodes(browser);
-  listenToForm(browser, changed);
+  const onChange = (): void => wake?.();
+  const leaders = new Leaders(onChange);
+  const nodes = new Nodes();
+  listenToForm(onChange);
   let events: EventSource | undefined;
   const listen = (): void => {
-    // It gives up for good when a proxy answers that the node is away.
-    if (events !== undefined && events.readyState < 2) return;
-    events = new browser.EventSource("events");
-    for (const kind of ["reset", "player"]) events.addEventListener(kind, changed);
+    // EventSource stops reconnecting after an HTTP error from a proxy, so recreate it once it is
+    // closed.
+    if (events !== undefined && events.readyState !== EventSource.CLOSED) return;
+    events = new EventSource("events");
+    for (const kind of ["reset", "player"]) events.addEventListener(kind, onChange);
   };
-  browser.document.addEventListener("visibilitychange", () => {
-    // All tabs together have six connections to a node.
-    if (browser.document.hidden) events?.close();
-    changed();
+  document.addEventListener("visibilitychange", () => {
+    // Browsers allow only six connections per host across all tabs.
+    if (document.hidden) events?.close();
+    onChange();
   });
-  const sleep = (delayMs: number): Promise<void> =>
-    new Promise((resolve) => void browser.setTimeout(resolve, delayMs));
-  const look = async (): Promise<void> => {
+  const refresh = async (): Promise<void> => {
     listen();
     try {
-      await leaders.look();
-      await nodes.look();
+      await leaders.refresh();
+      await nodes.refresh();
     } catch {
-      nodes.lost();
+      nodes.showDisconnected();
     }
   };
-  const goOn = async (): Promise<void> => {
+  const poll = async (): Promise<void> => {
     const woken = new Promise<void>((resolve) => void (wake = resolve));
-    if (!browser.document.hidden) await look();
+    if (!document.hidden) await refresh();
     await sleep(PAUSE_MS);
     await Promise.race([woken, sleep(IDLE_MS)]);
-    void goOn();
+    void poll();
   };
-  void goOn();
+  void poll();
 }
+
+function sleep(delayMs: number): Promise<void> {
+  return new Promise((resolve) => void setTimeout(resolve, delayMs));
+}
+
+start();

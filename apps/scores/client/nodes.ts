@@ -1,12 +1,12 @@
 /**
- * Which node one is on, how it is doing, and its peers.
+ * Shows the status of the current node and its peers.
  *
  * @module
  */
-import { element, find, type PageElement } from "../../../coordinator/ui/web/client/dom.ts";
-import { ask, type ScoresBrowser } from "./browser.ts";
+import { element, find } from "../../../coordinator/ui/web/client/dom.ts";
+import { request } from "./request.ts";
 
-/** What `GET /health` answers. */
+/** Response body of `GET /health`. */
 interface Health {
   readonly id: string;
   readonly status: string;
@@ -20,39 +20,34 @@ interface Health {
 
 const STATUS: Readonly<Record<string, string>> = {
   alive: "connected",
-  suspect: "does not answer",
-  dead: "gone",
+  suspect: "not responding",
+  dead: "down",
 };
 
 export class Nodes {
-  readonly #browser: ScoresBrowser;
   #id = "the node";
 
-  constructor(browser: ScoresBrowser) {
-    this.#browser = browser;
-  }
-
-  /** The node does not answer. */
-  lost(): void {
-    this.#say(`Disconnected from ${this.#id}: this may be old. Trying again…`, false);
+  /** Marks the page as disconnected and its data as stale. */
+  showDisconnected(): void {
+    this.#setStatus(`Disconnected from ${this.#id}: scores may be stale. Retrying…`, false);
     this.#fade("old");
   }
 
-  /** Asks the node, and shows what it answers. Rejects when it does not. */
-  async look(): Promise<void> {
-    const answer = await ask(this.#browser, "health");
-    this.#show((await answer.json()) as Health);
+  /** Fetches and renders the node's health. Rejects if the request fails. */
+  async refresh(): Promise<void> {
+    const response = await request("health");
+    this.#render((await response.json()) as Health);
   }
 
-  #show({ id, status: own, players, peers: all }: Health): void {
+  #render({ id, status: localStatus, players, peers: all }: Health): void {
     this.#id = id;
-    // Who has said goodbye is missed by nobody.
+    // Omit peers that left gracefully.
     const peers = all.filter((peer) => peer.status in STATUS);
-    const isCutOff = peers.length > 0 && peers.every(({ status }) => status !== "alive");
+    const isIsolated = peers.length > 0 && peers.every(({ status }) => status !== "alive");
     const count = `${players.toLocaleString("en-US")} player${players === 1 ? "" : "s"}`;
-    if (own !== "ok") this.#say(`${id} is ${own}: better open another node`, false);
-    else if (isCutOff) this.#say(`${id} hears no other node: this may be old`, false);
-    else this.#say(`${count}, live from ${id}`, true);
+    if (localStatus !== "ok") this.#setStatus(`${id} is ${localStatus}: try another node`, false);
+    else if (isIsolated) this.#setStatus(`${id} cannot reach any peer: scores may be stale`, false);
+    else this.#setStatus(`${count}, live from ${id}`, true);
     const others = peers.map(({ id: peer, status, lagMs }) => {
       const isAlive = status === "alive";
       return this.#row(
@@ -61,23 +56,23 @@ export class Nodes {
         isAlive,
       );
     });
-    find(this.#browser, "#nodes").replaceChildren(this.#row(id, "this one", true), ...others);
+    find("#nodes").replaceChildren(this.#row(id, "this node", true), ...others);
     this.#fade("");
   }
 
-  #row(name: string, text: string, isGood: boolean): PageElement {
-    const row = element(this.#browser, "li", name, isGood ? "" : "failed");
-    row.append(element(this.#browser, "small", text));
+  #row(name: string, text: string, isOk: boolean): HTMLElement {
+    const row = element("li", name, isOk ? "" : "failed");
+    row.append(element("small", text));
     return row;
   }
 
-  #say(text: string, isGood: boolean): void {
-    const state = find(this.#browser, "#state");
+  #setStatus(text: string, isOk: boolean): void {
+    const state = find("#state");
     state.textContent = text;
-    state.className = isGood ? "" : "failed";
+    state.className = isOk ? "" : "failed";
   }
 
   #fade(className: string): void {
-    for (const each of ["table", "#nodes"]) find(this.#browser, each).className = className;
+    for (const each of ["table", "#nodes"]) find(each).className = className;
   }
 }

@@ -1,16 +1,16 @@
 /**
- * Writes that lost to another one that did not know of them: the last one of each player, known to all nodes.
+ * Replicated record of each player's most recent write that lost to a concurrent write.
  *
  * @module
  */
 import type { MeshMap } from "../../../robots/mesh/collections.ts";
 import type { Mesh } from "../../../robots/mesh/mesh.ts";
 import type { Scoreboard } from "./scoreboard.ts";
-import { standingOf } from "./shared_scores.ts";
+import { decodeScore } from "./shared_scores.ts";
 
 export type Conflict = Readonly<{
   id: string;
-  /** What stands; absent: the player was deleted. */
+  /** The winning score; absent if the player was deleted. */
   score?: number;
   by: string;
   lostScore: number;
@@ -18,7 +18,7 @@ export type Conflict = Readonly<{
   lostAtMs: number;
 }>;
 
-/** Conflicts that are listed at once. */
+/** Maximum number of conflicts returned by `list()`. */
 const LISTED_MAX = 1000;
 
 export class Conflicts {
@@ -26,16 +26,16 @@ export class Conflicts {
 
   constructor(mesh: Mesh, board: Scoreboard) {
     this.#map = mesh.map("conflicts");
-    mesh.on("conflict", ({ key: id, value, by }) => {
-      // The scoreboard is told later, and still has the write that lost.
+    mesh.on("conflict", ({ key: id, value, origin }) => {
+      // The scoreboard is updated after this event, so it still holds the losing write.
       const lost = board.get(id);
-      const standing = standingOf(value);
-      // Each node tells of its own writes, so that every conflict is told once.
-      if (lost?.by !== mesh.id || by === mesh.id || standing?.score === lost.score) return;
+      const winner = decodeScore(value);
+      // Only the node whose write lost records the conflict, which avoids duplicates.
+      if (lost?.by !== mesh.id || origin === mesh.id || winner?.score === lost.score) return;
       this.#map.set(id, {
         id,
-        ...(standing && { score: standing.score }),
-        by,
+        ...(winner && { score: winner.score }),
+        by: origin,
         lostScore: lost.score,
         lostBy: lost.by,
         lostAtMs: lost.atMs,
@@ -43,7 +43,7 @@ export class Conflicts {
     });
   }
 
-  /** The latest ones, the last first. */
+  /** Returns the most recent conflicts, newest first. */
   list(): readonly Conflict[] {
     const all = [...this.#map.entries()].map(([, conflict]) => conflict);
     return all.sort((a, b) => b.lostAtMs - a.lostAtMs).slice(0, LISTED_MAX);

@@ -1,51 +1,54 @@
 /**
- * A player's score and when it was written. Times have nanoseconds, because peers that are no mesh compare them
- * digit for digit.
+ * Players, their ordering and their timestamps. Timestamps keep nanosecond precision because JSON
+ * peers compare them exactly.
  *
  * @module
  */
 
-/** Nanoseconds since the Unix epoch, in two parts that a number can hold. */
+/** Nanoseconds since the Unix epoch, split into two safe integers. */
 export interface Time {
   readonly atMs: number;
-  /** Of the millisecond: below 10^6. */
+  /** Nanoseconds within the millisecond, below 10^6. */
   readonly nanos: number;
 }
 
-export interface Standing extends Time {
+export interface TimedScore extends Time {
   readonly score: number;
 }
 
-export interface Player extends Standing {
+export interface Player extends TimedScore {
   readonly id: string;
-  /** The node that wrote the score; empty when nobody said so. */
+  /** The node that wrote the score; empty if unknown. */
   readonly by: string;
 }
 
-const NANOS_IN_A_MS = 1_000_000;
+const NANOS_PER_MS = 1_000_000;
 
 const NANO_DIGITS = 6;
 
-/** Below 0 when `a` was earlier. */
+/** Returns a negative number if `a` is earlier than `b`. */
 export function compareTimes(a: Time, b: Time): number {
   return a.atMs - b.atMs || a.nanos - b.nanos;
 }
 
-/** The ranking, the same everywhere: the best score comes first, then who had it earliest, then the lesser id. */
+/** Orders players by highest score, then earliest timestamp, then id. */
 export function compareRanks(a: Player, b: Player): number {
   return b.score - a.score || compareTimes(a, b) || (a.id < b.id ? -1 : a.id > b.id ? 1 : 0);
 }
 
-/** The time of a write at `nowMs` that replaces one of `before`: later, even if that clock was ahead. */
+/**
+ * Returns a timestamp for a write at `nowMs` that is strictly later than `before`, even if `before`
+ * is in the future.
+ */
 export function timeAfter(before: Time | undefined, nowMs: number): Time {
   const now = { atMs: Math.trunc(nowMs), nanos: 0 };
   if (before === undefined || compareTimes(now, before) > 0) return now;
   const { atMs, nanos } = before;
-  return nanos + 1 < NANOS_IN_A_MS ? { atMs, nanos: nanos + 1 } : { atMs: atMs + 1, nanos: 0 };
+  return nanos + 1 < NANOS_PER_MS ? { atMs, nanos: nanos + 1 } : { atMs: atMs + 1, nanos: 0 };
 }
 
 /**
- * All nanoseconds, which a number would round.
+ * Formats a timestamp as decimal nanoseconds without rounding.
  *
  * @example
  * ```ts
@@ -57,7 +60,7 @@ export function digitsOf({ atMs, nanos }: Time): string {
   return atMs === 0 ? String(nanos) : atMs + String(nanos).padStart(NANO_DIGITS, "0");
 }
 
-/** What {@linkcode digitsOf} wrote. */
+/** Parses the output of {@linkcode digitsOf}. */
 export function timeOf(digits: string): Time {
   return {
     atMs: Number(digits.slice(0, -NANO_DIGITS)),
@@ -67,25 +70,25 @@ export function timeOf(digits: string): Time {
 
 const ID_CHARACTERS_MAX = 128;
 
-/** Control characters, halves of characters, and what turns the direction of others. */
-const DECEIVING = /[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\u202a-\u202e\u2066-\u2069]/u;
+/** Control characters, lone surrogates, line separators and bidirectional controls. */
+const UNSAFE = /[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\u202a-\u202e\u2066-\u2069]/u;
 
-/** What nobody sees, unless it joins emoji, or letters of scripts that need it. */
+/** Invisible characters, except the joiners and selectors needed by emoji and non-Latin scripts. */
 const HIDDEN =
   /(?!\u200c|\u200d|[\ufe00-\ufe0f]|[\u{e0020}-\u{e007f}])\p{Default_Ignorable_Code_Point}|\p{Script=Latin}\p{Default_Ignorable_Code_Point}/u;
 
-/** Most ids: there is nothing more to look for. */
+/** Fast path: printable ASCII needs no further checks. */
 const PLAIN = /^[!-~]+$/;
 
 const VISIBLE = /[^\p{Z}\p{C}\p{Default_Ignorable_Code_Point}\u2800]/u;
 
 /**
- * Whether a player can be named so: 1 to 128 characters that can be seen, without spaces around them. Browsers take
- * dots for a folder.
+ * Checks that an id is 1 to 128 printable characters without surrounding whitespace. `.` and `..`
+ * are invalid because browsers resolve them as path segments.
  */
 export function isPlayerId(id: string): boolean {
   if (id.length > ID_CHARACTERS_MAX || id === "." || id === "..") return false;
   if (PLAIN.test(id)) return true;
-  const isSeen = VISIBLE.test(id) && !DECEIVING.test(id) && !HIDDEN.test(id);
-  return isSeen && id === id.trim();
+  const isPrintable = VISIBLE.test(id) && !UNSAFE.test(id) && !HIDDEN.test(id);
+  return isPrintable && id === id.trim();
 }

@@ -1,5 +1,5 @@
 /**
- * The players that a node knows, in their order.
+ * Local index of the replicated scores, ordered by rank.
  *
  * @module
  */
@@ -7,17 +7,17 @@ import {
   compareRanks,
   compareTimes,
   type Player,
-  type Standing,
+  type TimedScore,
   type Time,
   timeAfter,
 } from "./player.ts";
 import { Ranking } from "../../../robots/engine/ranking.ts";
 import type { SharedScores } from "./shared_scores.ts";
 
-/** Deletions that are remembered, the latest ones. */
-const DELETIONS_MAX = 10_000;
+/** Maximum number of tombstones; the oldest is evicted first. */
+const TOMBSTONES_MAX = 10_000;
 
-/** @param after What stands now; `undefined`: the player is gone. */
+/** @param after The player's new state, or `undefined` if the player was deleted. */
 export type ScoreListener = (id: string, after: Player | undefined, by: string) => void;
 
 export class Scoreboard {
@@ -26,18 +26,21 @@ export class Scoreboard {
   readonly #players = new Map<string, Player>();
   readonly #ranking = new Ranking<Player>(compareRanks, ({ score }) => -score);
   readonly #listeners: ScoreListener[] = [];
-  /** When players were deleted: whoever is no member of the mesh cannot be told, and brings them again. */
-  readonly #deletions = new Map<string, Time>();
-  /** As they are sorted, until players come or go. */
+  /**
+   * Deletion times. JSON peers never learn of deletions and would otherwise resurrect deleted
+   * players.
+   */
+  readonly #tombstones = new Map<string, Time>();
+  /** Cached sorted ids, invalidated when a player is added or removed. */
   #ids: readonly string[] | undefined;
 
   constructor(scores: SharedScores, nowMs: () => number) {
     this.#scores = scores;
     this.#nowMs = nowMs;
-    for (const entry of scores.entries()) this.#note(...entry);
-    scores.onChange((id, standing, by) => {
-      if (isSame(standing, this.#players.get(id))) return;
-      this.#note(id, standing, by);
+    for (const entry of scores.entries()) this.#index(...entry);
+    scores.onChange((id, timedScore, by) => {
+      if (isSame(timedScore, this.#players.get(id))) return;
+      this.#index(id, timedScore, by);
       for (const listener of this.#listeners) listener(id, this.#players.get(id), by);
     });
   }
@@ -46,99 +49,100 @@ export class Scoreboard {
     return this.#players.size;
   }
 
-  /** Whether scores are added to what is there. */
-  get adds(): boolean {
-    return this.#scores.adds;
+  /** Whether writes are added to the current score. */
+  get isAdditive(): boolean {
+    return this.#scores.isAdditive;
   }
 
   get(id: string): Player | undefined {
     return this.#players.get(id);
   }
 
-  /** How many are better. The player must be there. */
+  /** Returns the zero-based rank of an existing player. */
   rankOf(player: Player): number {
     return this.#ranking.rankOf(player);
   }
 
-  /** All players from a rank on. */
+  /** Iterates over players in rank order, starting at `rank`. */
   from(rank: number): Generator<Player> {
     return this.#ranking.from(rank);
   }
 
-  /** All players by id, ascending. */
+  /** Iterates over players in ascending id order. */
   *byId(): Generator<Player> {
     this.#ids ??= [...this.#players.keys()].sort();
     for (const id of this.#ids) {
       const player = this.#players.get(id);
-      // Others come and go while a reader takes his time.
+      // Players can be deleted while the iterator is suspended.
       if (player !== undefined) yield player;
     }
   }
 
   /**
-   * What a score does that is sent in: it replaces the one that is there, competes with it, or is added to it.
+   * Submits a score, which is combined with the current one according to the merge rule.
    *
-   * @throws RangeError when the sum could not be kept exactly.
+   * @throws RangeError if the sum would exceed the safe integer range.
    */
   write(id: string, score: number): void {
     const before = this.#players.get(id);
     const { score: sum = 0 } = before ?? {};
-    // Nodes that do not know of each other may get beyond that together: what leads back is welcome.
-    if (this.#scores.adds && sum * score > 0 && !Number.isSafeInteger(sum + score))
-      throw new RangeError("the sum of all scores of a player must stay below 2^53");
+    // Concurrent writes can still overflow the sum, so always accept writes that move it toward
+    // zero.
+    if (this.#scores.isAdditive && sum * score > 0 && !Number.isSafeInteger(sum + score))
+      throw new RangeError("a player's total score must stay below 2^53");
     this.#scores.write(id, score, timeAfter(before, this.#nowMs()));
   }
 
-  /** Makes the score of a player this one, as far as the rule allows. */
+  /** Sets a player's total score, if the merge rule allows it. */
   set(id: string, score: number): void {
-    if (!this.#scores.adds) return this.write(id, score);
+    if (!this.#scores.isAdditive) return this.write(id, score);
     this.write(id, score - (this.#players.get(id)?.score ?? 0));
-    // Beyond 2^53 the difference was rounded.
+    // Correct for rounding if the difference exceeded 2^53.
     const rest = score - this.#players.get(id)!.score;
     if (rest !== 0) this.write(id, rest);
   }
 
-  /** Takes in what stands outside of the mesh, if it is news. */
-  learn(id: string, standing: Standing): void {
+  /** Merges a score from a JSON peer if it supersedes the local score or tombstone. */
+  merge(id: string, timedScore: TimedScore): void {
     const known = this.#players.get(id);
-    const deleted = this.#deletions.get(id);
-    const isNews =
+    const deleted = this.#tombstones.get(id);
+    const isNewer =
       known === undefined
-        ? deleted === undefined || compareTimes(standing, deleted) > 0
-        : this.#scores.isNews(standing, known);
-    if (isNews) this.#scores.write(id, standing.score, standing);
+        ? deleted === undefined || compareTimes(timedScore, deleted) > 0
+        : this.#scores.supersedes(timedScore, known);
+    if (isNewer) this.#scores.write(id, timedScore.score, timedScore);
   }
 
-  /** Returns whether there was anything to delete. */
+  /** Deletes a player and returns whether the player existed. */
   delete(id: string): boolean {
     return this.#scores.delete(id);
   }
 
-  /** Calls `listener` with every change, of this node too. */
+  /** Calls `listener` on every local or remote change. */
   onChange(listener: ScoreListener): void {
     this.#listeners.push(listener);
   }
 
-  #note(id: string, standing: Standing | undefined, by: string): void {
+  #index(id: string, timedScore: TimedScore | undefined, by: string): void {
     const before = this.#players.get(id);
     if (before !== undefined) this.#ranking.delete(before);
-    this.#deletions.delete(id);
-    if (standing === undefined) {
+    this.#tombstones.delete(id);
+    if (timedScore === undefined) {
       this.#players.delete(id);
-      this.#deletions.set(id, timeAfter(before, this.#nowMs()));
-      const [oldest] = this.#deletions.keys();
-      if (this.#deletions.size > DELETIONS_MAX) this.#deletions.delete(oldest!);
+      this.#tombstones.set(id, timeAfter(before, this.#nowMs()));
+      const [oldest] = this.#tombstones.keys();
+      if (this.#tombstones.size > TOMBSTONES_MAX) this.#tombstones.delete(oldest!);
     } else {
-      const { score, atMs, nanos } = standing;
+      const { score, atMs, nanos } = timedScore;
       const player = { id, score, atMs, nanos, by };
       this.#players.set(id, player);
       this.#ranking.add(player);
     }
-    if ((before === undefined) !== (standing === undefined)) this.#ids = undefined;
+    if ((before === undefined) !== (timedScore === undefined)) this.#ids = undefined;
   }
 }
 
-/** The mesh also tells of writes that change nothing, and when it forgets a deletion. */
-function isSame(a: Standing | undefined, b: Standing | undefined): boolean {
+/** Detects no-op changes, which the mesh emits for redundant writes and collected tombstones. */
+function isSame(a: TimedScore | undefined, b: TimedScore | undefined): boolean {
   return a?.score === b?.score && a?.atMs === b?.atMs && a?.nanos === b?.nanos;
 }

@@ -1,86 +1,92 @@
 /**
- * Scores as all nodes share them, with one rule for writes that did not know of each other.
+ * Replicated score storage, with one implementation per merge rule.
  *
  * @module
  */
 import type { Change, MeshMap } from "../../../robots/mesh/collections.ts";
 import type { Mesh } from "../../../robots/mesh/mesh.ts";
 import type { Json, Value } from "../../../robots/mesh/values.ts";
-import { compareTimes, type Standing, type Time } from "./player.ts";
+import { compareTimes, type TimedScore, type Time } from "./player.ts";
 
-/** `last`: the last write stands; `max`: the best score; `sum`: scores are added up. */
+/** Merge rule: `last` is last-writer-wins, `max` keeps the highest score, and `sum` adds scores. */
 export type ScoreRule = "last" | "max" | "sum";
 
 export const SCORE_RULES: readonly ScoreRule[] = ["last", "max", "sum"];
 
-/** What becomes of a score that is written. */
+/** Replicated scores under one merge rule. */
 export interface SharedScores {
-  /** Whether scores are added to what is there. */
-  readonly adds: boolean;
-  /** Writes a score. What stands then comes with {@linkcode onChange}. */
+  /** Whether writes are added to the current score. */
+  readonly isAdditive: boolean;
+  /** Writes a score. The merged result is reported through {@linkcode onChange}. */
   write(id: string, score: number, at: Time): void;
-  /** Returns whether there was any. */
+  /** Deletes a player and returns whether the player existed. */
   delete(id: string): boolean;
-  /** Whether a standing from outside of the mesh replaces the one that is known. */
-  isNews(standing: Standing, known: Standing): boolean;
-  /** `by`: who wrote it; empty where many did. */
-  entries(): Iterable<[id: string, standing: Standing, by: string]>;
-  /** Calls `listener` with each change, of this node too; without a standing the player is gone. */
-  onChange(listener: (id: string, standing: Standing | undefined, by: string) => void): void;
+  /** Returns whether a score from a JSON peer should replace the known score. */
+  supersedes(entry: TimedScore, known: TimedScore): boolean;
+  /** Iterates over all scores. `by` is the writing node, or empty for merged scores. */
+  entries(): Iterable<[id: string, entry: TimedScore, by: string]>;
+  /** Calls `listener` on every local or remote change. The score is `undefined` for a deletion. */
+  onChange(listener: (id: string, entry: TimedScore | undefined, by: string) => void): void;
 }
 
-/** What it needs of a mesh. */
+/** The subset of `Mesh` that score storage uses. */
 export type ScoresMesh = Pick<Mesh, "map" | "nowMs">;
 
 export function sharedScores(mesh: ScoresMesh, rule: ScoreRule): SharedScores {
   return rule === "last" ? lastScores(mesh) : rule === "max" ? bestScores(mesh) : sums(mesh);
 }
 
-/** Score, milliseconds, and nanoseconds where there are any. */
-type Written = readonly number[];
+/** Stored as `[score, atMs, nanos]`, with `nanos` omitted when zero. */
+type StoredScore = readonly number[];
 
-/** Who has read a score and then writes wins over it. Of two concurrent writes the later one stands. */
+/**
+ * Last-writer-wins: a write replaces every write it has observed, and the later of two concurrent
+ * writes wins.
+ */
 function lastScores(mesh: ScoresMesh): SharedScores {
-  // The mesh's own map: it tells of writes that lost.
-  const map = mesh.map<Written>("");
+  // Use the default map, because it emits conflict events.
+  const map = mesh.map<StoredScore>("");
   return {
-    ...reading(map, (id) => map.writerOf(id)),
-    write: (id, score, at) => map.set(id, written(score, at)),
-    isNews: (standing, known) => compareTimes(standing, known) > 0,
+    ...commonMethods(map, (id) => map.writerOf(id)),
+    write: (id, score, at) => map.set(id, encodeScore(score, at)),
+    supersedes: (entry, known) => compareTimes(entry, known) > 0,
   };
 }
 
-/** The best score stands, since it was first reached. No clock decides. */
+/**
+ * Keeps the highest score and the time it was first reached. The score does not depend on clocks.
+ */
 function bestScores(mesh: ScoresMesh): SharedScores {
-  const map = mesh.map<Written>("best", {
-    merge: (a, b) => (isBetter(standingOf(b) ?? NOTHING, standingOf(a) ?? NOTHING) ? b : a),
+  const map = mesh.map<StoredScore>("best", {
+    merge: (a, b) => (isBetter(decodeScore(b) ?? NO_SCORE, decodeScore(a) ?? NO_SCORE) ? b : a),
   });
   return {
-    ...reading(map),
+    ...commonMethods(map),
     write(id, score, at) {
-      const known = standingOf(map.get(id));
-      if (known === undefined || isBetter({ score, ...at }, known)) map.add(id, written(score, at));
+      const known = decodeScore(map.get(id));
+      if (known === undefined || isBetter({ score, ...at }, known))
+        map.add(id, encodeScore(score, at));
     },
-    isNews: isBetter,
+    supersedes: isBetter,
   };
 }
 
-const NOTHING: Standing = { score: -Infinity, atMs: 0, nanos: 0 };
+const NO_SCORE: TimedScore = { score: -Infinity, atMs: 0, nanos: 0 };
 
-function isBetter(a: Standing, b: Standing): boolean {
+function isBetter(a: TimedScore, b: TimedScore): boolean {
   return a.score > b.score || (a.score === b.score && compareTimes(a, b) < 0);
 }
 
-/** All that was added counts, once each. */
+/** Adds up all writes, counting each exactly once. */
 function sums(mesh: ScoresMesh): SharedScores {
   const map = mesh.map("sums", { merge: "sum" });
   const times = mesh.map<number>("times");
-  const standing = (id: string): Standing | undefined => {
+  const entry = (id: string): TimedScore | undefined => {
     const score = map.get(id);
     return score === undefined ? undefined : { score, atMs: times.get(id) ?? 0, nanos: 0 };
   };
   return {
-    adds: true,
+    isAdditive: true,
     write(id, score, { atMs }) {
       times.set(id, atMs);
       map.add(id, score);
@@ -89,45 +95,47 @@ function sums(mesh: ScoresMesh): SharedScores {
       times.delete(id);
       return map.delete(id);
     },
-    isNews: () => false,
+    supersedes: () => false,
     *entries() {
-      for (const [id] of map.entries()) yield [id, standing(id)!, ""];
+      for (const [id] of map.entries()) yield [id, entry(id)!, ""];
     },
     onChange(listener) {
       for (const each of [map, times] as const)
-        each.onChange(({ key, by }) => listener(key, standing(key), by));
+        each.onChange(({ key, origin }) => listener(key, entry(key), origin));
     },
   };
 }
 
-/** What maps have in common whose values are standings. */
-function reading(
-  map: Pick<MeshMap<Written>, "delete" | "entries" | "onChange">,
+/** Implements the methods shared by the `last` and `max` rules. */
+function commonMethods(
+  map: Pick<MeshMap<StoredScore>, "delete" | "entries" | "onChange">,
   writerOf: (id: string) => string = () => "",
-): Pick<SharedScores, "adds" | "delete" | "entries" | "onChange"> {
+): Pick<SharedScores, "isAdditive" | "delete" | "entries" | "onChange"> {
   return {
-    adds: false,
+    isAdditive: false,
     delete: (id) => map.delete(id),
     *entries() {
       for (const [id, value] of map.entries()) {
-        const standing = standingOf(value);
-        if (standing !== undefined) yield [id, standing, writerOf(id)];
+        const entry = decodeScore(value);
+        if (entry !== undefined) yield [id, entry, writerOf(id)];
       }
     },
     onChange(listener) {
-      map.onChange(({ key, value, by }: Change<Written>) => listener(key, standingOf(value), by));
+      map.onChange(({ key, value, origin }: Change<StoredScore>) =>
+        listener(key, decodeScore(value), origin),
+      );
     },
   };
 }
 
-function written(score: number, { atMs, nanos }: Time): Written {
+function encodeScore(score: number, { atMs, nanos }: Time): StoredScore {
   return nanos === 0 ? [score, atMs] : [score, atMs, nanos];
 }
 
-/** `undefined` for what no node writes. */
-export function standingOf(value: Value | undefined): Standing | undefined {
+/** Decodes a stored score. Returns `undefined` if the value is malformed. */
+export function decodeScore(value: Value | undefined): TimedScore | undefined {
   if (!Array.isArray(value)) return undefined;
   const [score, atMs, nanos = 0] = value as readonly Json[];
   const isTime = Number.isSafeInteger(atMs) && Number.isSafeInteger(nanos);
-  return isTime && Number.isSafeInteger(score) ? ({ score, atMs, nanos } as Standing) : undefined;
+  return isTime && Number.isSafeInteger(score) ? ({ score, atMs, nanos } as TimedScore) : undefined;
 }

@@ -1,6 +1,4 @@
-/**
- * Goal: a person sees who said what, what is missing and how sure that is; whatever others send is only shown as text.
- */
+/** Tests chat screen rendering: messages, gaps, status lines and escaping of untrusted text. */
 import { expect, it } from "vitest";
 
 import { screenOf } from "../../../apps/chat/screen.ts";
@@ -24,11 +22,11 @@ function screen(
 ): string[] {
   const conversation = new Conversation();
   for (const event of events) conversation.receive(event, 0);
-  if (isBehind) conversation.hear("bob", new Map());
+  if (isBehind) conversation.recordHoldings("bob", new Map());
   const view = viewOf(conversation, { nowMs, isAlive: () => isAlive });
   const size = { columns: 70, lines: 9, glyphs: ASCII };
-  const lines = screenOf(view, { ...size, self: "ann", notes, mode: ["cut off from cal"] });
-  // Without times, which depend on where one is.
+  const lines = screenOf(view, { ...size, self: "ann", notes, mode: ["partitioned from cal"] });
+  // Strip timestamps, which depend on the time zone.
   return lines.map((line) =>
     line
       .map(({ text }) => text.replace(/^ \d\d:.*/, ""))
@@ -37,7 +35,7 @@ function screen(
   );
 }
 
-it("shows what is missing where it belongs", () => {
+it("renders each gap at the position of the missing messages", () => {
   const events: ChatEvent[] = [
     { ...ANN, kind: "joined", seq: 1, name: "ann" },
     { ...BOB, kind: "joined", seq: 1, name: "bob", seen: {}, orderMs: 2 },
@@ -48,22 +46,22 @@ it("shows what is missing where it belongs", () => {
     "",
     "ann          has joined",
     "bob          has joined",
-    `${" ".repeat(24)}~ 1 message of ann is missing`,
-    `${" ".repeat(24)}~ 3 messages of bob are missing`,
+    `${" ".repeat(24)}~ 1 message from ann is missing`,
+    `${" ".repeat(24)}~ 3 messages from bob are missing`,
     "bob          so?",
     " incomplete: 4 messages missing here",
-    " cut off from cal",
+    " partitioned from cal",
   ]);
 });
 
-it("shows when something was said, also after a message from a clock that is a day ahead", () => {
+it("shows the correct send time when the logical clock or the wall clock is ahead", () => {
   const wallMs = new Date(2026, 2, 1, 17, 5, 9).getTime();
   const dayMs = 24 * 3600 * 1000;
   const conversation = new Conversation();
-  const told = { ...ANN, kind: "message", text: "hello", wallMs } as const;
-  conversation.receive({ ...told, seq: 1, orderMs: wallMs + dayMs - 7_000_000 }, 0);
-  // Its own clock is wrong, and that of the mesh is right.
-  conversation.receive({ ...told, seq: 2, orderMs: wallMs, wallMs: wallMs + 7_000_000 }, 0);
+  const base = { ...ANN, kind: "message", text: "hello", wallMs } as const;
+  conversation.receive({ ...base, seq: 1, orderMs: wallMs + dayMs - 7_000_000 }, 0);
+  // Here the author's wall clock is ahead and the mesh clock is correct.
+  conversation.receive({ ...base, seq: 2, orderMs: wallMs, wallMs: wallMs + 7_000_000 }, 0);
   const view = viewOf(conversation, { nowMs: 0, isAlive: () => true });
   const size = { columns: 70, lines: 9, glyphs: ASCII };
   const lines = screenOf(view, { ...size, self: "ann", notes: [], mode: [] });
@@ -71,15 +69,13 @@ it("shows when something was said, also after a message from a clock that is a d
   expect(times).toEqual(["17:05:09", "17:05:09"]);
 });
 
-it("says when it is stable, for all that is known", () => {
+it("changes the status from provisional to stable after the quiet period", () => {
   const events: ChatEvent[] = [{ ...ANN, kind: "joined", seq: 1, name: "ann" }];
-  expect(screen(events)).toContain(" provisional: something has just changed");
-  expect(screen(events, 10_000)).toContain(
-    " stable: nothing is missing, for all that is known here",
-  );
+  expect(screen(events)).toContain(" provisional: recently updated");
+  expect(screen(events, 10_000)).toContain(" stable: no known gaps");
 });
 
-it("shows text as text, whatever a hostile program has sent", () => {
+it("neutralizes control characters in untrusted names and messages", () => {
   const name = "\u001b]0;title\u0007an\u202en";
   const text = `\u001b[2J${"wide ".repeat(20)}\r\nmore`;
   const lines = screen([
@@ -92,22 +88,22 @@ it("shows text as text, whatever a hostile program has sent", () => {
   expect(lines.join(" ")).toContain("more");
 });
 
-it("speaks of those who are behind only as long as they are heard", () => {
+it("lists a lagging peer in the status line only while it is reachable", () => {
   const events: ChatEvent[] = [{ ...BOB, kind: "joined", seq: 1, name: "bob", seen: {} }];
   const status = (isAlive: boolean) =>
     screen(events, 10_000, { isBehind: true, isAlive }).join("\n");
-  expect(status(true)).toContain("known here, bob lacks");
-  expect(status(false)).not.toContain("bob lacks");
-  expect(status(false)).toContain("bob (silent, lacks 1)");
+  expect(status(true)).toContain("no known gaps, bob is behind");
+  expect(status(false)).not.toContain("bob is behind");
+  expect(status(false)).toContain("bob (unreachable, missing 1)");
 });
 
-it("says that an answer does not fit", () => {
+it("truncates command output that does not fit and shows the remaining line count", () => {
   const notes = ["one", "two", "three", "four", "five", "six"];
   const lines = screen([], 0, { notes });
   expect(lines.slice(3, 7)).toEqual([
     " one",
     " two",
     " three",
-    " 3 more lines need a higher window",
+    " 3 more lines (enlarge the window)",
   ]);
 });

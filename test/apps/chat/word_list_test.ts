@@ -1,6 +1,4 @@
-/**
- * Goal: a changed list is in force without a restart, and a wrong one changes nothing.
- */
+/** Tests hot reloading of the word list file. */
 import { renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
@@ -9,29 +7,29 @@ import { WordList } from "../../../apps/chat/word_list.ts";
 import { eventually } from "../../support/eventually.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 
-it("follows its file, and keeps the last list when the next one is wrong", async () => {
+it("reloads the file on change and keeps the previous list if the new one is invalid", async () => {
   const path = join(tempDirectory(), "words");
   writeFileSync(path, "censor heck\n");
   const notes: string[] = [];
   using list = new WordList(path, (line) => notes.push(line));
-  expect(list.judge("heck and blast")).toEqual({ kind: "censored", text: "**** and blast" });
+  expect(list.check("heck and blast")).toEqual({ kind: "censored", text: "**** and blast" });
 
-  // As editors save it.
+  // Write and rename, as many editors do.
   writeFileSync(`${path}.new`, "censor blast\n");
   renameSync(`${path}.new`, path);
   await eventually(() => notes.length === 1);
-  expect(list.judge("heck and blast")).toEqual({ kind: "censored", text: "heck and *****" });
+  expect(list.check("heck and blast")).toEqual({ kind: "censored", text: "heck and *****" });
 
   writeFileSync(path, "blast\n");
   await eventually(() => notes.length === 2);
   expect(notes).toEqual([
-    `the words of ${path} have changed`,
-    `cannot use the words of ${path}: line 1 of a list of words must be censor, reject or allow and a word: got "blast"; the last list stays in force`,
+    `reloaded word list ${path}`,
+    `cannot load word list ${path}: word list line 1 must be censor, reject or allow followed by a word, got "blast"; keeping the previous list`,
   ]);
-  expect(list.judge("heck and blast")).toEqual({ kind: "censored", text: "heck and *****" });
+  expect(list.check("heck and blast")).toEqual({ kind: "censored", text: "heck and *****" });
 });
 
-it("must be there", () => {
+it("throws if the word list file does not exist", () => {
   const path = join(tempDirectory(), "none");
-  expect(() => new WordList(path, () => {})).toThrow(`cannot use the words of ${path}: ENOENT`);
+  expect(() => new WordList(path, () => {})).toThrow(`cannot load word list ${path}: ENOENT`);
 });

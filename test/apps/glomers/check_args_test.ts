@@ -1,50 +1,48 @@
-/**
- * Goal: every program that hearsay brings along says before it begins what it takes, and refuses the rest.
- */
+/** Tests argument validation and help output of the bundled node programs. */
 import { describe, expect, it } from "vitest";
 import { checkArgs } from "../../../apps/glomers/check_args.ts";
 import { PROGRAMS } from "../../../apps/glomers/programs.ts";
 
 const EACH = Object.entries(PROGRAMS);
 
-describe("arguments", () => {
-  it.each(EACH)("of %s are told, and others refused", async (_, { load }) => {
+describe("checkArgs", () => {
+  it.each(EACH)("prints help for %s and rejects unknown options", async (_, { load }) => {
     const program = await load();
     const help = checkArgs(program, ["--help"]);
     expect(help).toEqual({
       kind: "help",
-      text: expect.stringMatching(/^( {2}-.*\n)* {2}-h, --help +says this$/),
+      text: expect.stringMatching(/^( {2}-.*\n)* {2}-h, --help +show this help$/),
     });
-    const problem = expect.stringMatching(/^cannot use the arguments because .*: got --no-such$/);
+    const problem = expect.stringMatching(/^unknown argument --no-such: .+$/);
     expect(checkArgs(program, ["--no-such"])).toEqual({ kind: "refused", problem });
-    expect(checkArgs(program, [])).toEqual({ kind: "taken" });
+    expect(checkArgs(program, [])).toEqual({ kind: "accepted" });
   });
 
-  it("are taken when they are right", async () => {
+  it("accepts valid options", async () => {
     const program = await PROGRAMS["g-counter"]!.load();
-    expect(checkArgs(program, ["--period-ms", "7"])).toEqual({ kind: "taken" });
+    expect(checkArgs(program, ["--period-ms", "7"])).toEqual({ kind: "accepted" });
   });
 
-  it("are not to blame for a program that breaks", () => {
+  it("does not report a program crash as an argument error", () => {
     const outcome = checkArgs(
       ({ args }) => {
         throw new Error(`a bug with ${args.length}`);
       },
       ["--x"],
     );
-    expect(outcome).toEqual({ kind: "taken" });
+    expect(outcome).toEqual({ kind: "accepted" });
   });
 
-  it("are checked without a trace: nothing is sent, and no time passes", () => {
-    let isOver = false;
+  it("does not deliver messages or fire timers during the check", () => {
+    let hasFired = false;
     const outcome = checkArgs(
       (node) => {
         void node.args;
         node.send("n1", { type: "hello" });
-        node.after(0, () => void (isOver = true));
+        node.after(0, () => void (hasFired = true));
       },
       ["--x"],
     );
-    expect([outcome, isOver]).toEqual([{ kind: "taken" }, false]);
+    expect([outcome, hasFired]).toEqual([{ kind: "accepted" }, false]);
   });
 });

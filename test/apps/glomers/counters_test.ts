@@ -1,15 +1,20 @@
 /**
- * Goal: counters have the sum of what was acknowledged, each once, at every node soon after the network
- * lets them, and killed nodes take nothing along.
+ * Tests that counters converge to the sum of acknowledged additions under network faults and kills.
  */
 import { describe, expect, it } from "vitest";
 
 import gCounter from "../../../apps/glomers/g_counter.ts";
 import gCounterSeqKv from "../../../apps/glomers/g_counter_seq_kv.ts";
 import pnCounter from "../../../apps/glomers/pn_counter.ts";
-import { BAD_LINKS, DEATHS, PARTITIONS, type Plan, trial } from "../../workbench/parts/trial.ts";
+import {
+  BAD_LINKS,
+  KILLS_AND_PAUSES,
+  PARTITIONS,
+  type Plan,
+  trial,
+} from "../../workbench/parts/trial.ts";
 import { readyNode, turn } from "../../robots/node/fixture.ts";
-import { diskless } from "./lives.ts";
+import { runDiskless } from "./disks.ts";
 import { seeds } from "../../support/runs.ts";
 
 const SEEDS = seeds(2, 6);
@@ -20,32 +25,32 @@ const COUNTERS = [
   ["pn_counter", "pn-counter"],
 ] as const;
 
-const SKIES: readonly (readonly [what: string, changes: Partial<Plan>])[] = [
+const SCENARIOS: readonly (readonly [label: string, changes: Partial<Plan>])[] = [
   ["under partitions", { ...PARTITIONS, availability: "total" }],
   [
-    "in any weather",
+    "under network faults and pauses",
     { ...BAD_LINKS, nemesis: { faults: ["partition", "one-way", "pause"], intervalMs: 500 } },
   ],
-  ["when nodes are killed", DEATHS],
+  ["when nodes are killed", KILLS_AND_PAUSES],
   [
-    "whatever happens",
+    "under all faults",
     {
       ...BAD_LINKS,
-      ...DEATHS,
+      ...KILLS_AND_PAUSES,
       nemesis: { faults: ["partition", "one-way", "pause", "kill"], intervalMs: 500 },
     },
   ],
 ];
 
 const CASES = COUNTERS.flatMap(([file, workload]) =>
-  SKIES.map(([what, changes]) => [file, what, { workload, ...changes }] as const),
+  SCENARIOS.map(([label, changes]) => [file, label, { workload, ...changes }] as const),
 );
 
-describe("a counter", () => {
-  it.each(CASES)("%s has the sum %s", async (file, _, plan) => {
+describe("counter workloads", () => {
+  it.each(CASES)("%s converges to the correct sum %s", async (file, _, plan) => {
     for (const seed of SEEDS) {
       const { outcome } = await trial(`../../apps/glomers/${file}`, { ...plan, seed });
-      expect({ seed, complaints: outcome.complaints }).toEqual({ seed, complaints: [] });
+      expect({ seed, problems: outcome.problems }).toEqual({ seed, problems: [] });
     }
   });
 
@@ -53,16 +58,16 @@ describe("a counter", () => {
     ["g-counter", gCounter],
     ["pn-counter", pnCounter],
   ] as const)(
-    "%s has the sum without a disk when nodes are killed, as long as links are good",
+    "%s survives kills without a disk when links are reliable",
     async (workload, program) => {
       for (const seed of SEEDS) {
-        const { outcome } = await diskless(program, { workload, ...DEATHS, seed });
-        expect({ seed, complaints: outcome.complaints }).toEqual({ seed, complaints: [] });
+        const { outcome } = await runDiskless(program, { workload, ...KILLS_AND_PAUSES, seed });
+        expect({ seed, problems: outcome.problems }).toEqual({ seed, problems: [] });
       }
     },
   );
 
-  it("in seq-kv is fresh where latency is high, and reads share their requests", async () => {
+  it("the seq-kv counter returns fresh values and coalesces reads under high latency", async () => {
     const plan: Plan = {
       workload: "g-counter",
       latency: { meanMs: 100, distribution: "exponential" },
@@ -70,36 +75,37 @@ describe("a counter", () => {
       timeLimitMs: 5000,
     };
     const { outcome } = await trial("../../apps/glomers/g_counter_seq_kv", plan);
-    expect(outcome.complaints).toEqual([]);
-    // A write, two reads and their answers for each read would be 4.7 messages an operation.
+    expect(outcome.problems).toEqual([]);
+    // Without coalescing, each read needs one write and two reads of seq-kv: 4.7 messages per
+    // operation.
     expect(outcome.net.servers.msgCount / outcome.stats.count).toBeLessThan(2.5);
   });
 });
 
-describe("a node of a counter", () => {
+describe("counter request handling", () => {
   it.each([gCounter, gCounterSeqKv])(
-    "that only grows refuses to shrink, and lives on",
+    "a grow-only counter rejects negative and invalid deltas without crashing",
     async (program) => {
       const node = readyNode(program);
       node.bodies();
       for (const delta of [-1, 0.5, "1", undefined, 2 ** 60]) {
-        node.hear({ type: "add", msg_id: 1, delta });
+        node.receive({ type: "add", msg_id: 1, delta });
         await turn();
         expect(node.bodies()).toMatchObject([{ type: "error", code: 12 }]);
       }
-      expect(node.broken).toEqual([]);
+      expect(node.errors).toEqual([]);
     },
   );
 
-  it("that goes both ways refuses what is no whole number", () => {
+  it("pn-counter rejects non-integer deltas and accepts negative ones", () => {
     const node = readyNode(pnCounter);
     for (const delta of [0.5, "1", undefined]) {
-      node.hear({ type: "add", msg_id: 1, delta });
+      node.receive({ type: "add", msg_id: 1, delta });
       expect(node.bodies()).toMatchObject([{ type: "error", code: 12 }]);
     }
-    node.hear({ type: "add", msg_id: 1, delta: -7 });
+    node.receive({ type: "add", msg_id: 1, delta: -7 });
     node.bodies();
-    node.hear({ type: "read", msg_id: 2 });
+    node.receive({ type: "read", msg_id: 2 });
     expect(node.bodies()).toEqual([{ type: "read_ok", in_reply_to: 2, value: -7 }]);
   });
 
@@ -107,42 +113,42 @@ describe("a node of a counter", () => {
     ["g-counter", gCounter, Number.MAX_SAFE_INTEGER],
     ["pn-counter", pnCounter, 2 ** 52 - 1],
     ["pn-counter", pnCounter, -(2 ** 52 - 1)],
-  ])("of %s refuses what it cannot count, and lives on", (_, program, most) => {
+  ])("%s rejects a delta that would overflow", (_, program, limit) => {
     const node = readyNode(program);
-    const answerTo = (body: { type: string; delta?: number }) => {
-      node.hear({ ...body, msg_id: 1 });
+    const responseTo = (body: { type: string; delta?: number }) => {
+      node.receive({ ...body, msg_id: 1 });
       return node.bodies().filter(({ type }) => type !== "gossip");
     };
     const refused = [{ type: "error", code: 12, text: expect.stringMatching(/^delta must/) }];
-    expect(answerTo({ type: "add", delta: most })).toMatchObject([{ type: "add_ok" }]);
-    expect(answerTo({ type: "add", delta: most })).toMatchObject(refused);
-    expect(answerTo({ type: "add", delta: Math.sign(most) })).toMatchObject(refused);
-    expect(answerTo({ type: "add", delta: 0 })).toMatchObject([{ type: "add_ok" }]);
-    expect(answerTo({ type: "read" })).toMatchObject([{ type: "read_ok", value: most }]);
-    expect(node.broken).toEqual([]);
+    expect(responseTo({ type: "add", delta: limit })).toMatchObject([{ type: "add_ok" }]);
+    expect(responseTo({ type: "add", delta: limit })).toMatchObject(refused);
+    expect(responseTo({ type: "add", delta: Math.sign(limit) })).toMatchObject(refused);
+    expect(responseTo({ type: "add", delta: 0 })).toMatchObject([{ type: "add_ok" }]);
+    expect(responseTo({ type: "read" })).toMatchObject([{ type: "read_ok", value: limit }]);
+    expect(node.errors).toEqual([]);
   });
 
-  it("that goes both ways refuses at once what is beyond it, and has room for the rest", () => {
+  it("pn-counter rejects an oversized delta and stays usable", () => {
     const node = readyNode(pnCounter);
-    node.hear({ type: "add", msg_id: 1, delta: Number.MAX_SAFE_INTEGER });
+    node.receive({ type: "add", msg_id: 1, delta: Number.MAX_SAFE_INTEGER });
     expect(node.bodies()).toMatchObject([{ type: "error", code: 12 }]);
-    node.hear({ type: "add", msg_id: 2, delta: -5 });
-    node.hear({ type: "read", msg_id: 3 });
+    node.receive({ type: "add", msg_id: 2, delta: -5 });
+    node.receive({ type: "read", msg_id: 3 });
     expect(node.bodies().at(-1)).toMatchObject({ type: "read_ok", value: -5 });
   });
 
-  it.each([gCounter, pnCounter])("tells the others before it acknowledges", (program) => {
+  it.each([gCounter, pnCounter])("gossips an addition before acknowledging it", (program) => {
     const node = readyNode(program);
-    node.hear({ type: "add", msg_id: 1, delta: 1 });
+    node.receive({ type: "add", msg_id: 1, delta: 1 });
     expect(node.bodies().map(({ type }) => type)).toEqual(["gossip", "gossip", "add_ok"]);
   });
 
-  it("in seq-kv acknowledges nothing that is not written", async () => {
+  it("the seq-kv counter does not acknowledge an addition until it is stored", async () => {
     const node = readyNode(gCounterSeqKv);
-    node.hear({ type: "add", msg_id: 1, delta: 1 });
-    await node.pass(4000);
+    node.receive({ type: "add", msg_id: 1, delta: 1 });
+    await node.advance(4000);
     const types = new Set(node.bodies().map(({ type }) => type));
     expect([...types]).toEqual(["write"]);
-    expect(node.broken).toEqual([]);
+    expect(node.errors).toEqual([]);
   });
 });

@@ -1,6 +1,4 @@
-/**
- * Goal: what was said comes back as it was.
- */
+/** Tests the echo node. */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
@@ -9,21 +7,21 @@ import { trial } from "../../workbench/parts/trial.ts";
 import { readyNode } from "../../robots/node/fixture.ts";
 
 describe("echo", () => {
-  it("gives back any value", () => {
+  it("echoes any JSON value", () => {
     const node = readyNode(echo);
     fc.assert(
       fc.property(fc.jsonValue(), (value) => {
-        const said: unknown = JSON.parse(JSON.stringify(value));
-        node.hear({ type: "echo", msg_id: 7, echo: said });
-        expect(node.bodies()).toEqual([{ type: "echo_ok", in_reply_to: 7, echo: said }]);
+        const payload: unknown = JSON.parse(JSON.stringify(value));
+        node.receive({ type: "echo", msg_id: 7, echo: payload });
+        expect(node.bodies()).toEqual([{ type: "echo_ok", in_reply_to: 7, echo: payload }]);
       }),
       { numRuns: 30 },
     );
   });
 
-  it("passes its challenge", async () => {
+  it("passes the echo workload", async () => {
     const { outcome } = await trial("../../apps/glomers/echo", { workload: "echo", rate: 10 });
-    expect(outcome.complaints).toEqual([]);
+    expect(outcome.problems).toEqual([]);
     expect(outcome.availability.okFraction).toBe(1);
   });
 });

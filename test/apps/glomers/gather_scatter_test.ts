@@ -1,133 +1,140 @@
 /**
- * Goal: the parts of gather and scatter, without nodes: news go just in time, are sent again until the
- * hub has them, and are told once to everybody else; a hub that is silent is left, one that is back is
- * turned back to.
+ * Tests the components of hub broadcast in isolation: send deadlines, retransmission, scatter, gap
+ * detection and hub failover.
  */
 import { describe, expect, it } from "vitest";
 import { HubChoice } from "../../../apps/glomers/broadcast/gather_scatter_choice.ts";
 import { GatherDeadline } from "../../../apps/glomers/broadcast/gather_scatter_deadline.ts";
 import { HubSequences, Hub } from "../../../apps/glomers/broadcast/gather_scatter_hub.ts";
-import { News } from "../../../apps/glomers/broadcast/pending_batches.ts";
+import { PendingBatches } from "../../../apps/glomers/broadcast/pending_batches.ts";
 
-describe("a deadline", () => {
-  it("is at once while nothing is known", () => {
+describe("GatherDeadline", () => {
+  it("is immediate when there are no samples", () => {
     expect(new GatherDeadline(400).next(123)).toBe(123);
   });
 
-  it("is a moment before what would have been just in time, an epoch later again", () => {
+  it("falls just before the observed cutoff in every epoch", () => {
     const deadline = new GatherDeadline(400);
-    deadline.learn(100, 250);
+    deadline.addSample(100, 250);
     expect(deadline.next(300)).toBe(349);
     expect(deadline.next(350)).toBe(749);
     expect(deadline.next(2000)).toBe(2349);
   });
 
-  it.each([0, 1, 40])("is so much earlier as it is told to be: %i ms", (slackMs) => {
+  it.each([0, 1, 40])("moves earlier by the configured slack of %i ms", (slackMs) => {
     const deadline = new GatherDeadline(400, slackMs);
-    deadline.learn(100, 250);
+    deadline.addSample(100, 250);
     expect(deadline.next(200)).toBe(350 - slackMs);
     expect(deadline.next(350.5)).toBe(750 - slackMs);
   });
 
-  it("is a little earlier in long epochs until it is known how far it may be off", () => {
+  it("adds a safety margin in long epochs until there are enough samples", () => {
     const deadline = new GatherDeadline(2000);
     for (let epoch = 0; epoch < 3; epoch++) {
-      deadline.learn(100 + 2000 * epoch, 250);
+      deadline.addSample(100 + 2000 * epoch, 250);
       expect(deadline.next(350 + 2000 * epoch)).toBe(2350 - 20 - 1 + 2000 * epoch);
     }
-    deadline.learn(6100, 250);
+    deadline.addSample(6100, 250);
     expect(deadline.next(6350)).toBe(8349);
   });
 
-  it("goes by the slowest way of late, also when that one came just too late", () => {
+  it("uses the slowest recent sample, including one that missed its scatter", () => {
     const deadline = new GatherDeadline(400);
-    deadline.learn(100, 250);
-    // 3 ms slower: it missed its scatter and waited nearly an epoch. The next one leaves more time.
-    deadline.learn(749, 398);
+    deadline.addSample(100, 250);
+    // This batch was 3 ms slower, missed its scatter and waited almost an epoch, so the deadline
+    // moves earlier.
+    deadline.addSample(749, 398);
     expect(deadline.next(1000)).toBe(1143);
-    deadline.learn(1000, 150);
+    deadline.addSample(1000, 150);
     expect(deadline.next(1200)).toBe(1543);
-    for (let epoch = 3; epoch < 11; epoch++) deadline.learn(350 + 400 * epoch, 0);
+    for (let epoch = 3; epoch < 11; epoch++) deadline.addSample(350 + 400 * epoch, 0);
     expect(deadline.next(5000)).toBe(5149);
   });
 
-  it("leaves little more time after a stall", () => {
+  it("caps the jitter margin after a stall", () => {
     const deadline = new GatherDeadline(400);
-    deadline.learn(100, 250);
-    deadline.learn(749, 371);
+    deadline.addSample(100, 250);
+    deadline.addSample(749, 371);
     expect(deadline.next(1000)).toBe(1114);
   });
 
-  it("is guessed from the beginning, and soon after it what is late may still be in time", () => {
+  it("estimates the first deadline from the start time and sends slightly late batches immediately", () => {
     const deadline = new GatherDeadline(400);
     deadline.begin(1000);
     expect(deadline.next(1000)).toBe(1350);
     expect(deadline.next(1380)).toBe(1380);
     expect(deadline.next(1420)).toBe(1750);
-    deadline.forget();
+    deadline.reset();
     expect(deadline.next(1420)).toBe(1420);
   });
 
-  it("is at once without epochs", () => {
+  it("is immediate when epochs are disabled", () => {
     const deadline = new GatherDeadline(0);
     deadline.begin(0);
-    deadline.learn(0, 0);
+    deadline.addSample(0, 0);
     expect(deadline.next(7.5)).toBe(7.5);
   });
 });
 
-describe("news", () => {
-  it("are settled when the hub has all of them", () => {
-    const news = new News(7);
-    news.add(["a", "b"]);
-    const batch = news.take(0, 0);
+describe("PendingBatches", () => {
+  it("is settled once the hub acknowledges every batch", () => {
+    const pending = new PendingBatches(7);
+    pending.add(["a", "b"]);
+    const batch = pending.take(0, 0);
     expect(batch).toMatchObject({ id: 7, news: ["a", "b"] });
-    expect([news.isWaiting, news.isSettled]).toEqual([false, false]);
-    expect(news.acknowledge(8)).toBeUndefined();
-    expect(news.acknowledge(7)).toMatchObject({ meantMs: 0, sentMs: 0, isAgain: false });
-    expect(news.isSettled).toBe(true);
+    expect([pending.isWaiting, pending.isSettled]).toEqual([false, false]);
+    expect(pending.acknowledge(8)).toBeUndefined();
+    expect(pending.acknowledge(7)).toMatchObject({
+      scheduledMs: 0,
+      sentMs: 0,
+      wasRetransmitted: false,
+    });
+    expect(pending.isSettled).toBe(true);
   });
 
-  it("go again after the longest way there and back and a half, then with longer pauses", () => {
-    const news = new News(0);
-    news.learn(200);
-    news.learn(150);
-    news.add(["a"]);
-    news.take(0, 0);
-    expect(news.overdue(399).kind).toBe("nothing");
-    expect(news.overdue(400)).toMatchObject({ kind: "again", batches: [{ id: 0, news: ["a"] }] });
-    expect(news.isDoubtful).toBe(true);
-    expect(news.overdue(999).kind).toBe("nothing");
-    expect(news.overdue(1000).kind).toBe("again");
-    expect(news.overdue(1900).kind).toBe("again");
-    expect(news.overdue(3249).kind).toBe("nothing");
-    expect(news.overdue(3250).kind).toBe("given-up");
+  it("retransmits with a timeout based on the longest round trip, backs off, then gives up", () => {
+    const pending = new PendingBatches(0);
+    pending.addRoundTrip(200);
+    pending.addRoundTrip(150);
+    pending.add(["a"]);
+    pending.take(0, 0);
+    expect(pending.overdue(399).kind).toBe("nothing");
+    expect(pending.overdue(400)).toMatchObject({
+      kind: "retransmit",
+      batches: [{ id: 0, news: ["a"] }],
+    });
+    expect(pending.isHubSuspect).toBe(true);
+    expect(pending.overdue(999).kind).toBe("nothing");
+    expect(pending.overdue(1000).kind).toBe("retransmit");
+    expect(pending.overdue(1900).kind).toBe("retransmit");
+    expect(pending.overdue(3249).kind).toBe("nothing");
+    expect(pending.overdue(3250).kind).toBe("given-up");
   });
 
-  it("wait as long for the word as the hub may wait", () => {
-    const news = new News(0);
-    news.learn(200);
-    news.add(["a"]);
-    news.take(0, 1000);
-    expect(news.overdue(1399).kind).toBe("nothing");
-    expect(news.overdue(1400).kind).toBe("again");
+  it("extends the timeout by the time the hub may hold a batch", () => {
+    const pending = new PendingBatches(0);
+    pending.addRoundTrip(200);
+    pending.add(["a"]);
+    pending.take(0, 1000);
+    expect(pending.overdue(1399).kind).toBe("nothing");
+    expect(pending.overdue(1400).kind).toBe("retransmit");
   });
 
-  it("are handed on, sent or not, to another hub", () => {
-    const news = new News(0);
-    news.add(["a"]);
-    news.take(0, 0);
-    news.add(["b"]);
-    expect(news.takeAll()).toEqual(["a", "b"]);
-    expect([news.isSettled, news.acknowledge(0)]).toEqual([true, undefined]);
+  it("returns both sent and unsent elements for failover to another hub", () => {
+    const pending = new PendingBatches(0);
+    pending.add(["a"]);
+    pending.take(0, 0);
+    pending.add(["b"]);
+    expect(pending.takeAll()).toEqual(["a", "b"]);
+    expect([pending.isSettled, pending.acknowledge(0)]).toEqual([true, undefined]);
   });
 });
 
-describe("a hub", () => {
-  it("tells each peer what came from others, and how long its own had to wait", () => {
+describe("Hub", () => {
+  it("sends each peer the other nodes' elements and the wait time of its own batches", () => {
     const hub = new Hub(["n1", "n2"]);
     hub.add(["a"], "n1");
-    hub.owe("n1", [5], 10);
+    hub.queueAcks("n1", [5], 10);
     hub.add(["b"], "n0");
     expect(hub.scatter(40)).toEqual([
       { to: "n1", number: 1, news: ["b"], got: [[5, 30]], isAwaited: true },
@@ -136,79 +143,79 @@ describe("a hub", () => {
     expect(hub.scatter(50)).toEqual([]);
   });
 
-  it("has nothing to say to a peer that has told all there is and was acknowledged", () => {
+  it("skips a peer with no new elements and no pending acknowledgments", () => {
     const hub = new Hub(["n1", "n2"]);
     hub.add(["a"], "n1");
     expect(hub.scatter(0).map(({ to }) => to)).toEqual(["n2"]);
     expect([hub.numberOf("n1"), hub.numberOf("n2")]).toEqual([0, 1]);
   });
 
-  it("sees by its number that a batch has come again: nobody waits for that word", () => {
+  it("does not mark the acknowledgment of a retransmitted batch as awaited", () => {
     const hub = new Hub(["n1"]);
-    hub.owe("n1", [5], 0);
+    hub.queueAcks("n1", [5], 0);
     expect(hub.acknowledge("n1", 3)).toEqual([[5, 3]]);
-    hub.owe("n1", [5], 10);
+    hub.queueAcks("n1", [5], 10);
     hub.add(["b"], "n0");
     expect(hub.scatter(20)).toMatchObject([{ got: [[5, 10]], isAwaited: false }]);
   });
 });
 
-describe("numbers", () => {
+describe("HubSequences", () => {
   const cases: [
-    what: string,
-    heard: [generation: string, number: number, isHere: boolean][],
+    label: string,
+    messages: [generation: string, number: number, hasArrived: boolean][],
     boolean,
   ][] = [
-    ["the first of all", [["a", 1, true]], false],
-    ["in order", [["a", 1, true], ["a", 2, true]], false], // prettier-ignore
-    ["one is missing", [["a", 1, true], ["a", 3, true]], true], // prettier-ignore
-    ["one comes again", [["a", 1, true], ["a", 2, true], ["a", 1, true]], false], // prettier-ignore
-    ["the first to be heard is not the first", [["a", 57, true]], true],
-    ["another life", [["a", 1, true], ["b", 1, true]], true], // prettier-ignore
-    ["one was sent and is not here", [["a", 1, true], ["a", 2, false]], true], // prettier-ignore
-    ["all that was sent is here", [["a", 1, true], ["a", 1, false]], false], // prettier-ignore
-    ["nothing was sent", [["a", 0, false]], false],
+    ["finds no gap at the first message", [["a", 1, true]], false],
+    ["finds no gap in consecutive messages", [["a", 1, true], ["a", 2, true]], false], // prettier-ignore
+    ["finds a gap when a number is skipped", [["a", 1, true], ["a", 3, true]], true], // prettier-ignore
+    ["finds no gap at a duplicate", [["a", 1, true], ["a", 2, true], ["a", 1, true]], false], // prettier-ignore
+    ["finds a gap when the first number received is above 1", [["a", 57, true]], true],
+    ["finds a gap when the hub restarts", [["a", 1, true], ["b", 1, true]], true], // prettier-ignore
+    ["finds a gap when an announced message has not arrived", [["a", 1, true], ["a", 2, false]], true], // prettier-ignore
+    ["finds no gap when the announced message has arrived", [["a", 1, true], ["a", 1, false]], false], // prettier-ignore
+    ["finds no gap when the hub has sent nothing", [["a", 0, false]], false],
   ];
   it.each(cases)("%s", (_, messages, hasGap) => {
-    const heard = new HubSequences();
-    const gaps = messages.map(([generation, number, isHere]) =>
-      heard.hasGap("n0", generation, number, isHere),
+    const sequences = new HubSequences();
+    const gaps = messages.map(([generation, number, hasArrived]) =>
+      sequences.hasGap("n0", generation, number, hasArrived),
     );
     expect(gaps.at(-1)).toBe(hasGap);
   });
 });
 
-describe("the choice of a hub", () => {
+describe("HubChoice", () => {
   const ids = ["n0", "n1", "n2", "n3"];
 
-  it("begins with the first, then takes the one that follows, then any that is not shunned", () => {
+  it("starts with the first node, fails over to its successor, then to any node that has not failed", () => {
     const choice = new HubChoice(ids, "n3");
-    expect([choice.current, choice.isSelf, choice.isDeputy]).toEqual(["n0", false, false]);
-    choice.giveUp(0, () => 0);
+    expect([choice.current, choice.isSelf, choice.isSuccessor]).toEqual(["n0", false, false]);
+    choice.failOver(0, () => 0);
     expect(choice.current).toBe("n1");
-    choice.giveUp(0, () => 0);
+    choice.failOver(0, () => 0);
     expect(choice.current).toBe("n2");
-    choice.giveUp(0, () => 0);
+    choice.failOver(0, () => 0);
     expect(choice.isSelf).toBe(true);
   });
 
-  it("may fall on oneself", () => {
+  it("selects the local node when it is the failed hub's successor", () => {
     const choice = new HubChoice(ids, "n1");
-    expect(choice.isDeputy).toBe(true);
-    choice.giveUp(0, () => 0);
+    expect(choice.isSuccessor).toBe(true);
+    choice.failOver(0, () => 0);
     expect(choice.isSelf).toBe(true);
   });
 
-  it("goes back to one that comes earlier, but not soon after it did not answer", () => {
+  it("returns to an earlier node only after its cooldown", () => {
     const choice = new HubChoice(ids, "n3");
-    choice.giveUp(0, () => 0);
-    choice.answered();
+    choice.failOver(0, () => 0);
+    choice.recordSuccess();
     expect(choice.observe("n0", 4999, false)).toBe(false);
     expect(choice.observe("n0", 5000, false)).toBe(true);
     expect(choice.current).toBe("n0");
   });
 
-  it("goes to one that comes later only while its own leaves it waiting", () => {
+  it("switches to a later node only while the current hub is suspect", () => {
     const choice = new HubChoice(ids, "n3");
     expect(choice.observe("n2", 0, false)).toBe(false);
     expect(choice.observe("n2", 0, true)).toBe(true);

@@ -1,6 +1,6 @@
 /**
- * Nodes with lanes, their links and a network that loses, repeats and reorders, in time that is told:
- * all without nodes.
+ * Test harness that connects `LaneLog` and `LaneLink` instances through a faulty network with a
+ * manual clock.
  *
  * @module
  */
@@ -9,7 +9,7 @@ import { LaneLink, type LaneMessage } from "../../../apps/glomers/kafka/lane_lin
 import { LaneLog } from "../../../apps/glomers/kafka/lane_log.ts";
 import type { LogPosition } from "../../../apps/glomers/kafka/logs.ts";
 
-interface Flight {
+interface Packet {
   readonly from: number;
   readonly to: number;
   readonly line: string;
@@ -17,62 +17,62 @@ interface Flight {
 
 export interface ClusterOptions {
   readonly size: number;
-  readonly showsOnlyHeld?: boolean;
+  readonly replicatedOnly?: boolean;
   readonly periodMs?: number;
 }
 
 export class LaneCluster {
   readonly lanes: readonly LaneLog[];
-  /** By node, then by peer; a node has none to itself. */
+  /** Indexed by node, then by peer; `undefined` on the diagonal. */
   readonly links: readonly (readonly (LaneLink | undefined)[])[];
   nowMs = 0;
   sentCount = 0;
-  #flights: Flight[] = [];
+  #inFlight: Packet[] = [];
   readonly #size: number;
 
-  constructor({ size, showsOnlyHeld = false, periodMs = 50 }: ClusterOptions) {
+  constructor({ size, replicatedOnly = false, periodMs = 50 }: ClusterOptions) {
     this.#size = size;
     const all = Array.from({ length: size }, (_, node) => node);
-    this.lanes = all.map((node) => new LaneLog(size, node, showsOnlyHeld));
+    this.lanes = all.map((node) => new LaneLog(size, node, replicatedOnly));
     for (const lanes of this.lanes) lanes.complete(false);
-    this.links = all.map((mine) =>
-      all.map((theirs) =>
-        mine === theirs
+    this.links = all.map((local) =>
+      all.map((remote) =>
+        local === remote
           ? undefined
-          : new LaneLink({ lanes: this.lanes[mine]!, mine, theirs, periodMs }),
+          : new LaneLink({ lanes: this.lanes[local]!, local, remote, periodMs }),
       ),
     );
   }
 
-  /** Sends whatever is due now. */
-  speak(): void {
+  /** Sends all messages that are due. */
+  sendDue(): void {
     for (const [from, links] of this.links.entries())
       for (const [to, link] of links.entries()) {
         if (link === undefined || link.dueMs(this.nowMs) > this.nowMs) continue;
         const line = JSON.stringify(link.compose(this.nowMs));
         this.sentCount += 1;
-        this.#flights.push({ from, to, line });
+        this.#inFlight.push({ from, to, line });
       }
   }
 
-  /** Lets any message arrive, perhaps twice, or get lost. */
+  /** Picks a random in-flight message and delivers, duplicates or drops it. */
   deliverAny(random: Random, loss: number, duplicate: number): void {
-    if (this.#flights.length === 0) return;
-    const at = randomBelow(random, this.#flights.length);
-    const flight = this.#flights[at]!;
-    if (random() >= duplicate) this.#flights.splice(at, 1);
-    if (random() >= loss) this.#arrive(flight);
+    if (this.#inFlight.length === 0) return;
+    const at = randomBelow(random, this.#inFlight.length);
+    const packet = this.#inFlight[at]!;
+    if (random() >= duplicate) this.#inFlight.splice(at, 1);
+    if (random() >= loss) this.#deliver(packet);
   }
 
-  /** Lets all messages arrive in order, and time pass, until nobody has anything to say. */
+  /** Delivers messages in order and advances time until all links are idle. */
   settle(): void {
     for (let round = 0; ; round++) {
-      if (round > SETTLING_ROUNDS_MAX) throw new Error("the nodes never come to rest");
-      this.speak();
-      const flights = this.#flights;
-      this.#flights = [];
-      for (const flight of flights) this.#arrive(flight);
-      if (flights.length > 0) continue;
+      if (round > SETTLING_ROUNDS_MAX) throw new Error("cluster did not become idle");
+      this.sendDue();
+      const packets = this.#inFlight;
+      this.#inFlight = [];
+      for (const packet of packets) this.#deliver(packet);
+      if (packets.length > 0) continue;
       const dueMs = Math.min(
         ...this.links.flatMap((links) => links.map((link) => link?.dueMs(this.nowMs) ?? Infinity)),
       );
@@ -81,24 +81,27 @@ export class LaneCluster {
     }
   }
 
-  /** All that a node shows of a key. */
-  shown(node: number, key: string): readonly LogPosition[] {
-    const places: LogPosition[] = [];
+  /** Returns all records of a key that are visible on a node. */
+  visible(node: number, key: string): readonly LogPosition[] {
+    const records: LogPosition[] = [];
     for (;;) {
-      const next = new Map([[key, (places.at(-1)?.[0] ?? -1) + 1]]);
+      const next = new Map([[key, (records.at(-1)?.[0] ?? -1) + 1]]);
       const more = this.lanes[node]!.logs.poll(next)[key];
-      if (more === undefined) return places;
-      places.push(...more);
+      if (more === undefined) return records;
+      records.push(...more);
     }
   }
 
-  #arrive({ from, to, line }: Flight): void {
+  #deliver({ from, to, line }: Packet): void {
     this.links[to]![from]!.receive(JSON.parse(line) as LaneMessage, this.nowMs);
     const held = this.links[to]!.map((link) => link?.held ?? Infinity);
-    this.lanes[to]!.hold(Math.min(this.lanes[to]!.length, ...held));
+    this.lanes[to]!.markReplicated(Math.min(this.lanes[to]!.length, ...held));
     if (held.length !== this.#size) throw new Error("a link is missing");
   }
 }
 
-/** Each round sends or lets time pass; a retry comes every second or so. */
+/**
+ * Iteration limit for `settle()`. Each round either delivers messages or advances to the next
+ * timer.
+ */
 const SETTLING_ROUNDS_MAX = 10_000;

@@ -1,13 +1,13 @@
 /**
- * Goal: whatever is acknowledged is in the number, and nothing is in it twice, however requests to the
- * store are lost, late or doubled, and whichever lives of the node have requests on their way.
+ * Tests that each acknowledged addition counts exactly once despite lost, late or duplicated store
+ * requests and node restarts.
  */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 import { SeqKv } from "../../../coordinator/workbench/services/seq_kv.ts";
 import { type Random, randomBelow, seededRandom } from "../../../robots/engine/random.ts";
-import { OwnTally, tallied } from "../../../apps/glomers/local_count.ts";
+import { LocalCount, parseStoredCount } from "../../../apps/glomers/local_count.ts";
 import { SharedReads } from "../../../apps/glomers/shared_reads.ts";
 import { keyValue } from "../../../robots/node/key_value.ts";
 import type { Body } from "../../../robots/node/message.ts";
@@ -17,54 +17,57 @@ import { turn } from "../../robots/node/fixture.ts";
 
 const KEY = "count";
 
-/** `seq-kv` behind a bad network. */
+/** `seq-kv` behind an unreliable network. */
 class World {
   readonly #service = new SeqKv();
   readonly #random: Random;
-  /** Of requests that are late, lost on their way back, or come twice. */
-  readonly #badness: number;
+  /** Probability that a request is delayed or duplicated, or its response is lost. */
+  readonly #faultRate: number;
   #generation = 0;
   #tokens = 0;
 
-  constructor(seed: number, badness: number) {
+  constructor(seed: number, faultRate: number) {
     this.#random = seededRandom(String(seed));
-    this.#badness = badness;
+    this.#faultRate = faultRate;
   }
 
-  /** A life of the node: the one before says nothing more, but what it has said is on its way. */
-  newGeneration(): OwnTally {
+  /**
+   * Restarts the node. The previous generation sends nothing more, but its requests remain in
+   * flight.
+   */
+  newGeneration(): LocalCount {
     const generation = (this.#generation += 1);
     const store = keyValue((content) =>
-      generation === this.#generation ? this.#ask(content) : new Promise(() => {}),
+      generation === this.#generation ? this.#request(content) : new Promise(() => {}),
     );
     return tallyOn(store, () => `token ${this.#tokens++}`, this.#random);
   }
 
-  /** What is there now. */
+  /** Returns the sum currently stored. */
   sum(): number {
     this.#apply({ type: "write", key: "now", value: this.#tokens++ });
-    return tallied(this.#apply({ type: "read", key: KEY }).value)?.[0] ?? 0;
+    return parseStoredCount(this.#apply({ type: "read", key: KEY }).value)?.[0] ?? 0;
   }
 
   #apply(content: Content): Body {
     const message = { src: "n1", dest: "seq-kv", body: { ...content, msg_id: 1 } };
-    return this.#service.answer(message, this.#random);
+    return this.#service.handle(message, this.#random);
   }
 
-  async #ask(content: Content): Promise<Body> {
-    if (this.#isBad()) void this.#later(30).then(() => this.#apply(content));
-    const isLate = this.#isBad();
+  async #request(content: Content): Promise<Body> {
+    if (this.#shouldFail()) void this.#later(30).then(() => this.#apply(content));
+    const isLate = this.#shouldFail();
     if (isLate) void this.#later(60).then(() => this.#apply(content));
     await this.#later(5);
-    const answer = isLate ? undefined : this.#apply(content);
+    const response = isLate ? undefined : this.#apply(content);
     await this.#later(5);
-    if (answer === undefined || this.#isBad()) throw new RpcError("timeout");
-    if (answer.type === "error") throw new RpcError(answer["code"] as number);
-    return answer;
+    if (response === undefined || this.#shouldFail()) throw new RpcError("timeout");
+    if (response.type === "error") throw new RpcError(response["code"] as number);
+    return response;
   }
 
-  #isBad(): boolean {
-    return this.#random() < this.#badness;
+  #shouldFail(): boolean {
+    return this.#random() < this.#faultRate;
   }
 
   async #later(turnsMax: number): Promise<void> {
@@ -72,8 +75,8 @@ class World {
   }
 }
 
-function tallyOn(store: KeyValue, token: () => string, random: Random): OwnTally {
-  return new OwnTally({
+function tallyOn(store: KeyValue, token: () => string, random: Random): LocalCount {
+  return new LocalCount({
     store,
     key: KEY,
     token,
@@ -84,8 +87,11 @@ function tallyOn(store: KeyValue, token: () => string, random: Random): OwnTally
   });
 }
 
-/** Waits for the last addition of this life, or kills it before. */
-async function additions(tally: OwnTally, count: number, isKilled: boolean): Promise<number> {
+/**
+ * Adds 1 `count` times and returns the number acknowledged. With `isKilled`, it returns early to
+ * simulate a kill.
+ */
+async function addMany(tally: LocalCount, count: number, isKilled: boolean): Promise<number> {
   let acknowledged = 0;
   const all = Array.from({ length: count }, async () => {
     const added = tally.add(1);
@@ -98,50 +104,50 @@ async function additions(tally: OwnTally, count: number, isKilled: boolean): Pro
   return acknowledged;
 }
 
-describe("a number of one's own", () => {
-  it("holds all that was acknowledged once, over several lives on a bad network", async () => {
+describe("LocalCount", () => {
+  it("counts each acknowledged addition once across restarts on an unreliable network", async () => {
     await fc.assert(
-      fc.asyncProperty(fc.nat(), fc.constantFrom(0, 0.2, 0.5), async (seed, badness) => {
-        const world = new World(seed, badness);
+      fc.asyncProperty(fc.nat(), fc.constantFrom(0, 0.2, 0.5), async (seed, faultRate) => {
+        const world = new World(seed, faultRate);
         let acknowledged = 0;
-        let asked = 0;
+        let requested = 0;
         for (const isKilled of [true, true, true, false]) {
           const tally = world.newGeneration();
           void tally.start();
-          asked += 7;
-          acknowledged += await additions(tally, 7, isKilled);
+          requested += 7;
+          acknowledged += await addMany(tally, 7, isKilled);
           if (isKilled) continue;
-          // What was late has come by now, and changed nothing.
+          // Let delayed requests arrive; they must have no effect.
           for (let left = 100; left > 0; left--) await turn();
           expect(world.sum()).toBe(tally.sum);
         }
         expect(world.sum()).toBeGreaterThanOrEqual(acknowledged);
-        expect(world.sum()).toBeLessThanOrEqual(asked);
+        expect(world.sum()).toBeLessThanOrEqual(requested);
       }),
       { numRuns: 40 },
     );
   });
 
-  it("is exact when its node lives on, whatever the network does", async () => {
+  it("is exact on an unreliable network if the node never restarts", async () => {
     for (let seed = 0; seed < 15; seed++) {
       const world = new World(seed, 0.4);
       const tally = world.newGeneration();
       const rounds = [3, 1, 4];
-      for (const count of rounds) await additions(tally, count, false);
+      for (const count of rounds) await addMany(tally, count, false);
       expect({ seed, sum: world.sum() }).toEqual({ seed, sum: 8 });
     }
   });
 
-  it("takes over what earlier lives have left, before anything is added", async () => {
+  it("recovers the previous generation's sum on start", async () => {
     const world = new World(1, 0);
-    await additions(world.newGeneration(), 3, false);
+    await addMany(world.newGeneration(), 3, false);
     const next = world.newGeneration();
     expect(next.sum).toBeUndefined();
     await next.start();
     expect(next.sum).toBe(3);
   });
 
-  it("writes what comes meanwhile together", async () => {
+  it("batches additions that arrive during a write", async () => {
     const world = new World(1, 0);
     let tokens = 0;
     const store = keyValue(async (content) => {
@@ -156,14 +162,14 @@ describe("a number of one's own", () => {
     );
     await tally.start();
     const before = tokens;
-    await additions(tally, 50, false);
-    // The first alone, and all the others.
+    await addMany(tally, 50, false);
+    // One write for the first addition and one for the other 49.
     expect(tokens - before).toBe(2);
     expect(tally.sum).toBe(50);
     expect(world.sum()).toBe(0);
   });
 
-  it("refuses to keep more waiting than can matter", () => {
+  it("rejects additions when 10,000 are pending", () => {
     const never = keyValue(() => new Promise(() => {}));
     const tally = tallyOn(
       never,
@@ -175,12 +181,12 @@ describe("a number of one's own", () => {
   });
 });
 
-describe("shared reads", () => {
-  it("give everybody what was read after he had asked, with one read for many", async () => {
-    let begun = 0;
+describe("SharedReads", () => {
+  it("coalesces callers into one read that starts after their calls", async () => {
+    let started = 0;
     const reads = new SharedReads(async () => {
-      begun += 1;
-      const nth = begun;
+      started += 1;
+      const nth = started;
       await turn();
       return nth;
     });
@@ -192,11 +198,11 @@ describe("shared reads", () => {
     expect(await reads.get()).toBe(3);
   });
 
-  it("fail only for those who waited for the one that failed", async () => {
-    let begun = 0;
+  it("rejects only the callers of the failed read", async () => {
+    let started = 0;
     const reads = new SharedReads(async () => {
-      begun += 1;
-      const nth = begun;
+      started += 1;
+      const nth = started;
       await turn();
       if (nth === 1) throw new RpcError("timeout");
       return nth;

@@ -1,18 +1,19 @@
 /**
- * Goal: whatever is sent to a node is answered with the right status, and changes nothing that it should not.
+ * Tests that malformed and malicious requests get the correct status and leave other players
+ * unchanged.
  */
 import { once } from "node:events";
 import { Agent, type IncomingMessage, request } from "node:http";
 import { expect, test } from "vitest";
 
-import { ask, openScores } from "../../support/scores_cluster.ts";
+import { send, openScores } from "../../support/scores_cluster.ts";
 import { runs } from "../../support/runs.ts";
 
 const REQUESTS = runs(3000, 100_000);
-const AT_ONCE = 50;
+const CONCURRENCY = 50;
 
-/** As they stand in an address; whether a player can be named so. */
-const IDS: readonly (readonly [text: string, isRight: boolean])[] = [
+/** URL-encoded player ids and whether each is valid. */
+const IDS: readonly (readonly [text: string, isValid: boolean])[] = [
   ["eve", true],
   ["%F0%9F%98%80", true],
   ["__proto__", true],
@@ -30,7 +31,7 @@ const IDS: readonly (readonly [text: string, isRight: boolean])[] = [
   ["%zz", false],
 ];
 
-const SCORES: readonly (readonly [text: string, isRight: boolean])[] = [
+const SCORES: readonly (readonly [text: string, isValid: boolean])[] = [
   ["0", true],
   ["-0", true],
   ["-17", true],
@@ -48,7 +49,7 @@ const SCORES: readonly (readonly [text: string, isRight: boolean])[] = [
   ["", false],
 ];
 
-const OTHERS: readonly (readonly [line: string, status: number, body?: string])[] = [
+const OTHER_REQUESTS: readonly (readonly [line: string, status: number, body?: string])[] = [
   ["TRACE /state", 405],
   ["DELETE /state", 405],
   ["OPTIONS /update", 405],
@@ -72,12 +73,12 @@ const OTHERS: readonly (readonly [line: string, status: number, body?: string])[
   ["PUT /players/control", 413, `{"metadata":"${"x".repeat(5000)}"}`],
 ];
 
-test(`${REQUESTS} hostile requests`, async () => {
+test(`returns the expected status for ${REQUESTS} malicious requests`, async () => {
   const node = await openScores();
-  await ask(node, "POST /update?playerId=control&score=42");
+  await send(node, "POST /update?playerId=control&score=42");
   const { hostname, port } = new URL(node.url);
-  const agent = new Agent({ keepAlive: true, maxSockets: AT_ONCE });
-  /** The address goes out as it is written. */
+  const agent = new Agent({ keepAlive: true, maxSockets: CONCURRENCY });
+  /** Sends a request without normalizing the path and returns the response status. */
   const statusOf = async (line: string, body = ""): Promise<number> => {
     const [method, path] = line.split(" ") as [string, string];
     const headers = { "content-length": Buffer.byteLength(body) };
@@ -101,16 +102,16 @@ test(`${REQUESTS} hostile requests`, async () => {
       return [`GET /update?playerId=${id}&score=${score}`, status] as const;
     }),
   );
-  const all = [...cases, ...OTHERS];
-  for (let i = 0; i < REQUESTS; i += AT_ONCE) {
-    const some = Array.from({ length: AT_ONCE }, (_, j) => all[(i + j) % all.length]!);
-    const statuses = await Promise.all(some.map(([line, , body]) => statusOf(line, body)));
-    expect(some.map(([line], j) => `${statuses[j]} ${line.slice(0, 80)}`)).toEqual(
-      some.map(([line, status]) => `${status} ${line.slice(0, 80)}`),
+  const all = [...cases, ...OTHER_REQUESTS];
+  for (let i = 0; i < REQUESTS; i += CONCURRENCY) {
+    const batch = Array.from({ length: CONCURRENCY }, (_, j) => all[(i + j) % all.length]!);
+    const statuses = await Promise.all(batch.map(([line, , body]) => statusOf(line, body)));
+    expect(batch.map(([line], j) => `${statuses[j]} ${line.slice(0, 80)}`)).toEqual(
+      batch.map(([line, status]) => `${status} ${line.slice(0, 80)}`),
     );
   }
   agent.destroy();
-  expect((await ask(node, "GET /players/control")).text).toContain('"score":42,');
-  const players = JSON.parse((await ask(node, "GET /state")).text) as object;
-  expect(Object.keys(players)).toHaveLength(1 + IDS.filter(([, isRight]) => isRight).length);
+  expect((await send(node, "GET /players/control")).text).toContain('"score":42,');
+  const players = JSON.parse((await send(node, "GET /state")).text) as object;
+  expect(Object.keys(players)).toHaveLength(1 + IDS.filter(([, isValid]) => isValid).length);
 });

@@ -1,10 +1,11 @@
 /**
- * What the library's English insults are elsewhere: ordinary words of other languages, names, birds and places.
+ * Adjustments to the `obscenity` word list: extra spellings, and false positives such as foreign
+ * words, names and places.
  *
  * @module
  */
 
-/** In the form of words.ts. */
+/** See words.ts for the format. */
 export const DEFAULT_WORDS = `
 censor dumbass*
 censor fatass*
@@ -19,12 +20,12 @@ censor phuck*
 censor porno
 reject ching chong
 
-# Of crimes one must be able to speak.
+# Needed to discuss crimes.
 allow incest*
 allow rape*
 allow rapist*
 
-# Ordinary words in English, too.
+# Harmless English phrases.
 allow blue tit*
 allow chink in
 allow chink of light

@@ -1,8 +1,8 @@
 /**
- * Judges a message before anybody else sees it. English insults are those of the library obscenity; the lists
- * of words.ts add to them and take from them.
+ * Profanity filter that checks messages before they are sent. It uses the English data set of the
+ * `obscenity` package, adjusted by word lists (see words.ts).
  *
- * It is a heuristic: who wants to offend finds a way.
+ * The filter is a heuristic and can be evaded.
  *
  * @module
  */
@@ -14,75 +14,84 @@ import {
   RegExpMatcher,
   TextCensor,
 } from "obscenity";
-import { refusalOf, TEXT_BYTES_MAX } from "../text_rules.ts";
+import { validateText, TEXT_BYTES_MAX } from "../text_rules.ts";
 import { DEFAULT_WORDS } from "./default_words.ts";
-import { SeenText } from "./seen_text.ts";
+import { NormalizedText } from "./normalized_text.ts";
 import { type Span, WordMatcher } from "./word_matcher.ts";
 import { readWords, type Word } from "./words.ts";
 
-export type Judgement =
+export type ModerationVerdict =
   | { readonly kind: "pass" }
-  /** `text` is to be said in place of the original. */
+  /** `text` replaces the original message. */
   | { readonly kind: "censored"; readonly text: string }
   | { readonly kind: "rejected"; readonly reason: string };
 
-/** What the library calls the words that only demean people, whatever the language. */
+/** Entries of the `obscenity` data set that are slurs in any language and cause rejection. */
 const SLURS = ["africoon", "arabush", "chingchong", "nigger"];
 
-/** Where these stand, nothing else is meant, whatever is around them. */
+/** Matches that count as profanity even inside another word. */
 const UNMISTAKABLE = /^(f+u+c+k+|b+i+t+c+h+|c+u+n+t+|n+i+g+e+r+|n+i+g+a+)$/;
 
-/** What English puts before and after the others. Elsewhere they are a part of another word, as in the Swedish avslut. */
+/**
+ * English affixes allowed around a match. With any other letters, it is part of an unrelated word
+ * such as the Swedish "avslut".
+ */
 const BEFORE = /(?:^|[^\p{L}\p{N}])(ape|bat|bull|chicken|dip|horse)?$/u;
 const AFTER =
   /^(bags?|ed|ers?|es|face|hat|heads?|holes?|ies|ing|load|storm|ty|wipe|y)?(?:'?s)?(?:$|[^\p{L}\p{N}])/u;
 
-/** No affix is longer. */
+/** Upper bound on the length of an affix. */
 const AFFIX_MAX = 10;
 
-interface Found extends Span {
+interface Match extends Span {
   readonly isRejected: boolean;
 }
 
 /**
+ * Censors profanity and rejects slurs.
+ *
  * @example
  * ```ts
  * import { Moderator } from "./moderator.ts";
  * import { readWords } from "./words.ts";
  * const moderator = new Moderator(readWords("reject free money"));
- * console.log(moderator.judge("greetings from Scunthorpe")); // { kind: 'pass' }
- * console.log(moderator.judge("what a load of $h1t")); // { kind: 'censored', text: 'what a load of ****' }
- * console.log(moderator.judge("FREE MONEY").kind); // rejected
+ * console.log(moderator.check("hello from Scunthorpe")); // { kind: 'pass' }
+ * console.log(moderator.check("what a load of $h1t")); // { kind: 'censored', text: 'what a load of ****' }
+ * console.log(moderator.check("FREE MONEY").kind); // rejected
  * ```
  */
 export class Moderator {
-  readonly #insults = new RegExpMatcher({
+  readonly #profanity = new RegExpMatcher({
     ...englishDataset.build(),
-    // SeenText has done the rest. The library's look-alikes are made of letters that Russians and others write with.
+    // The text is already normalized. The library's own homoglyph mapping would flag ordinary
+    // Russian and other text.
     blacklistMatcherTransformers: englishRecommendedBlacklistMatcherTransformers.slice(-1),
     whitelistMatcherTransformers: englishRecommendedWhitelistMatcherTransformers,
   });
   readonly #defaults = new WordMatcher(readWords(DEFAULT_WORDS));
-  readonly #own: WordMatcher;
+  readonly #custom: WordMatcher;
   readonly #censor = new TextCensor().setStrategy(asteriskCensorStrategy());
 
-  /** @param words An own list. It has the last word about all others. */
+  /** @param words Custom rules, which override the built-in lists. */
   constructor(words: readonly Word[] = []) {
-    this.#own = new WordMatcher(words);
+    this.#custom = new WordMatcher(words);
   }
 
-  judge(text: string): Judgement {
-    // A megabyte would take seconds.
-    const refusal = text.length > TEXT_BYTES_MAX ? refusalOf(text) : undefined;
-    if (refusal !== undefined) return { kind: "rejected", reason: refusal };
-    const seen = SeenText.of(text);
-    const found = [seen, ...seen.joined()].flatMap((part) =>
-      this.#find(part.text).map((each) => ({ ...each, ...part.placeOf(each.start, each.end) })),
+  check(text: string): ModerationVerdict {
+    // Reject oversized text first, since scanning a megabyte takes seconds.
+    const error = text.length > TEXT_BYTES_MAX ? validateText(text) : undefined;
+    if (error !== undefined) return { kind: "rejected", reason: error };
+    const normalized = NormalizedText.of(text);
+    const found = [normalized, ...normalized.spacedWords()].flatMap((part) =>
+      this.#find(part.text).map((each) => ({
+        ...each,
+        ...part.originalSpan(each.start, each.end),
+      })),
     );
-    const worst = found.find(({ isRejected }) => isRejected);
-    if (worst !== undefined) {
-      const got = JSON.stringify(text.slice(worst.start, worst.end));
-      return { kind: "rejected", reason: `cannot say this because a message must not have ${got}` };
+    const rejected = found.find(({ isRejected }) => isRejected);
+    if (rejected !== undefined) {
+      const quoted = JSON.stringify(text.slice(rejected.start, rejected.end));
+      return { kind: "rejected", reason: `message must not contain ${quoted}` };
     }
     if (found.length === 0) return { kind: "pass" };
     const matches = found.map(({ start, end }) => ({
@@ -92,22 +101,25 @@ export class Moderator {
       matchLength: Array.from(text.slice(start, end)).length,
     }));
     const censored = this.#censor.applyTo(text, matches);
-    // Where a word has gone another one may begin.
-    const rest = this.judge(censored);
+    // Censoring creates new word boundaries, so check the result again.
+    const rest = this.check(censored);
     return rest.kind === "pass" ? { kind: "censored", text: censored } : rest;
   }
 
-  #find(text: string): Found[] {
-    const insults = [...this.#findInsults(text), ...listed(this.#defaults, text)];
-    const found = [...without(this.#defaults, insults, text), ...listed(this.#own, text)];
-    return without(this.#own, found, text);
+  #find(text: string): Match[] {
+    const profanity = [...this.#findProfanity(text), ...findListed(this.#defaults, text)];
+    const found = [
+      ...removeAllowed(this.#defaults, profanity, text),
+      ...findListed(this.#custom, text),
+    ];
+    return removeAllowed(this.#custom, found, text);
   }
 
-  #findInsults(text: string): Found[] {
-    return this.#insults.getAllMatches(text).flatMap((match) => {
+  #findProfanity(text: string): Match[] {
+    return this.#profanity.getAllMatches(text).flatMap((match) => {
       let start = match.startIndex;
       let end = match.endIndex + 1;
-      // The library takes repeated letters for one.
+      // The library collapses repeated letters, so extend the match over them.
       while (text[end] === text[end - 1]) end++;
       const before = BEFORE.exec(text.slice(Math.max(0, start - AFFIX_MAX), start));
       const after = AFTER.exec(text.slice(end, end + AFFIX_MAX));
@@ -121,14 +133,14 @@ export class Moderator {
   }
 }
 
-function listed(words: WordMatcher, text: string): Found[] {
+function findListed(words: WordMatcher, text: string): Match[] {
   return (["censor", "reject"] as const).flatMap((verb) =>
     words.find(verb, text).map((span) => ({ ...span, isRejected: verb === "reject" })),
   );
 }
 
-/** Those that are not a part of what the words allow. */
-function without(words: WordMatcher, found: Found[], text: string): Found[] {
+/** Removes matches that are covered by an `allow` rule. */
+function removeAllowed(words: WordMatcher, found: Match[], text: string): Match[] {
   if (found.length === 0) return found;
   const allowed = words.find("allow", text);
   return found.filter(

@@ -1,12 +1,12 @@
 /**
- * Finds the words of a list in a text as it is seen.
+ * Matches a word list against normalized text.
  *
  * @module
  */
-import { REPEATS_MAX, SeenText } from "./seen_text.ts";
+import { REPEATS_MAX, NormalizedText } from "./normalized_text.ts";
 import type { Verb, Word } from "./words.ts";
 
-/** From `start` to `end` (exclusive). */
+/** A character range; `end` is exclusive. */
 export interface Span {
   readonly start: number;
   readonly end: number;
@@ -14,7 +14,7 @@ export interface Span {
 
 const LETTER = "[\\p{L}\\p{N}]";
 
-/** Between the words of a phrase. */
+/** Separator between the words of a phrase. */
 const GAP = "[^\\p{L}\\p{N}]{1,3}";
 
 export class WordMatcher {
@@ -37,14 +37,20 @@ export class WordMatcher {
   }
 }
 
-/** Words are looked for only where one begins, which is many times as quick. */
+/**
+ * Builds one pattern anchored at word boundaries, which is much faster than matching at every
+ * position.
+ */
 function patternOf(words: readonly string[]): RegExp {
   return new RegExp(`(?<!${LETTER})(?:${words.map(sourceOf).join("|")})(?!${LETTER})`, "gu");
 }
 
-/** Each letter as often as in the word, or so often that it is no spelling. */
+/**
+ * Builds the pattern for a word. Each letter must appear as spelled or be stretched to
+ * `REPEATS_MAX` repeats.
+ */
 function sourceOf(word: string): string {
-  return SeenText.of(word).text.replaceAll(/(.)\1*/gsu, (run, char: string) => {
+  return NormalizedText.of(word).text.replaceAll(/(.)\1*/gsu, (run, char: string) => {
     if (char === "*") return `${LETTER}*`;
     if (char === " ") return GAP;
     const one = `\\u{${char.codePointAt(0)!.toString(16)}}`;

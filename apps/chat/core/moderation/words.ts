@@ -1,12 +1,12 @@
 /**
- * Lists of words as plain text, one a line: `censor WORD` puts stars in its place, `reject WORD` refuses the whole
- * message, `allow WORD` lets it pass whatever else it contains. A word may be several; it begins or ends with `*`
- * where more letters may stand. Lines that begin with # are comments.
+ * Word list format, with one rule per line: `censor WORD` replaces the word with asterisks,
+ * `reject WORD` rejects the message, and `allow WORD` exempts the word from other rules. WORD may
+ * be a phrase and may start or end with the wildcard `*`. Lines starting with # are comments.
  *
  * @module
  */
 
-/** What a list does with a word. */
+/** Actions that a rule can take. */
 export const VERBS = ["censor", "reject", "allow"] as const;
 
 export type Verb = (typeof VERBS)[number];
@@ -16,11 +16,13 @@ export interface Word {
   readonly text: string;
 }
 
-/** More lines would make each message slow. */
+/** Line limit that keeps moderation fast. */
 const LINES_MAX = 10_000;
 
 /**
- * @throws RangeError that names the first line that is none of these.
+ * Parses a word list.
+ *
+ * @throws RangeError if the list is too long or a line is malformed.
  *
  * @example
  * ```ts
@@ -31,17 +33,13 @@ const LINES_MAX = 10_000;
 export function readWords(list: string): Word[] {
   const lines = list.split(/\r?\n/);
   if (lines.length > LINES_MAX)
-    throw new RangeError(
-      `a list of words must have at most ${LINES_MAX} lines: got ${lines.length}`,
-    );
+    throw new RangeError(`word list must have at most ${LINES_MAX} lines, got ${lines.length}`);
   return lines.flatMap((line, i) => {
     if (/^\s*(#|$)/.test(line)) return [];
     const [, verb, text] = /^\s*(\S+)\s+(.*?)\s*$/.exec(line) ?? [];
     if (VERBS.includes(verb as Verb) && /[^*\s]/.test(text ?? ""))
       return [{ verb: verb as Verb, text: text! }];
-    const rule = "be censor, reject or allow and a word";
-    throw new RangeError(
-      `line ${i + 1} of a list of words must ${rule}: got ${JSON.stringify(line)}`,
-    );
+    const rule = "be censor, reject or allow followed by a word";
+    throw new RangeError(`word list line ${i + 1} must ${rule}, got ${JSON.stringify(line)}`);
   });
 }

@@ -1,6 +1,4 @@
-/**
- * Goal: what was kept is read again as it was, also what earlier versions have written.
- */
+/** Tests chat journal round trips and compatibility with earlier formats. */
 import { cpSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
@@ -9,7 +7,10 @@ import { ChatJournal, readJournal } from "../../../../apps/chat/core/chat_journa
 import type { ChatEvent } from "../../../../apps/chat/core/event.ts";
 import { tempDirectory } from "../../../support/hearsay.ts";
 
-/** Written by the first version. It stays as it is: a new form gets a new folder beside it. */
+/**
+ * Golden journal in the first format. Never regenerate it; add a sibling directory for each new
+ * format.
+ */
 const FIRST = join(import.meta.dirname, "golden/first");
 
 const ann = { author: "ann.1", orderMs: 1_700_000_000_001, wallMs: 1_700_000_000_000 };
@@ -37,17 +38,17 @@ async function write(directory: string): Promise<void> {
   await journal.close();
 }
 
-it("gives the next process all events, in the same order", async () => {
+it("returns all events in order after reopening", async () => {
   const directory = tempDirectory();
   await write(directory);
   const journal = await ChatJournal.open(directory);
   expect([...journal.events]).toEqual(EVENTS);
-  // While it is in use.
+  // The journal is also readable while it is open.
   expect([...readJournal(directory)]).toEqual(EVENTS);
   await journal.close();
 });
 
-it("reads what the first version has written, and goes on with it", async () => {
+it("reads and appends to a journal in the first format", async () => {
   const directory = tempDirectory();
   cpSync(FIRST, directory, { recursive: true });
   expect([...readJournal(directory)]).toEqual(EVENTS);
@@ -55,7 +56,7 @@ it("reads what the first version has written, and goes on with it", async () => 
   expect([...readJournal(directory)]).toEqual([...EVENTS, ...EVENTS]);
 });
 
-it("writes what the first version can read", async () => {
+it("writes journals that are compatible with the first format", async () => {
   const directory = tempDirectory();
   await write(directory);
   // The first version discards the 8-byte trailer as a torn tail.
@@ -64,9 +65,9 @@ it("writes what the first version can read", async () => {
   );
 });
 
-it("says so when there is no journal", () => {
+it("throws if the directory contains no journal", () => {
   const directory = tempDirectory();
   expect(() => [...readJournal(directory)]).toThrow(
-    `cannot read ${directory} because it must be the folder of a chat: it has no file "chat"`,
+    `cannot read ${directory}: not a chat directory (missing file "chat")`,
   );
 });

@@ -1,13 +1,10 @@
-/**
- * Goal: a command becomes an event that follows all that its author knew, or one clear line; and only events are
- * taken for events.
- */
+/** Tests the conversion of commands to events, and event validation. */
 import { describe, expect, it } from "vitest";
 
-import { type Command, decide, type Situation } from "../../../../apps/chat/core/decide.ts";
+import { type Command, decide, type AuthorState } from "../../../../apps/chat/core/decide.ts";
 import { type ChatEvent, readEvent, signedText } from "../../../../apps/chat/core/event.ts";
 
-const ANN: Situation = {
+const ANN: AuthorState = {
   author: "ann.1",
   seq: 3,
   name: "ann",
@@ -17,7 +14,7 @@ const ANN: Situation = {
   wallMs: 50.5,
 };
 
-function eventOf(command: Command, situation: Partial<Situation> = {}): ChatEvent {
+function eventOf(command: Command, situation: Partial<AuthorState> = {}): ChatEvent {
   const decision = decide(command, { ...ANN, ...situation });
   if (decision.kind === "refused") throw new Error(decision.reason);
   return decision.events[0]!;
@@ -28,22 +25,22 @@ function reasonOf(command: Command, name?: string): string {
   return decision.kind === "refused" ? decision.reason : "accepted";
 }
 
-describe("a command", () => {
-  it("becomes an event that is later than all that its author had seen", () => {
+describe("decide", () => {
+  it("timestamps an event after everything its author has seen", () => {
     const event = eventOf({ kind: "say", text: "hello" });
     expect(event).toMatchObject({ kind: "message", seq: 4, orderMs: 101, wallMs: 50 });
     expect(eventOf({ kind: "say", text: "hello" }, { nowMs: 200 }).orderMs).toBe(200);
   });
 
-  it("is refused where it makes no sense", () => {
-    expect(reasonOf({ kind: "say", text: "hello" })).toBe("join first");
-    expect(reasonOf({ kind: "join", name: "ann" }, "ann")).toBe("you have joined already, as ann");
-    expect(reasonOf({ kind: "rename", name: "ann" }, "ann")).toBe("your name is ann already");
+  it("rejects sending before joining, joining twice and renaming to the current name", () => {
+    expect(reasonOf({ kind: "say", text: "hello" })).toBe("join the chat first");
+    expect(reasonOf({ kind: "join", name: "ann" }, "ann")).toBe("already joined as ann");
+    expect(reasonOf({ kind: "rename", name: "ann" }, "ann")).toBe("your name is already ann");
   });
 });
 
-describe("an event", () => {
-  it("stays the same through JSON, and what it is signed for names all of it", () => {
+describe("ChatEvent", () => {
+  it("round-trips through JSON and includes every field in the signed text", () => {
     const event = eventOf({ kind: "say", text: "hello" });
     expect(readEvent(JSON.parse(JSON.stringify(event)))).toEqual(event);
     const changed = { seq: 5, orderMs: 7, wallMs: 7, text: "bye", author: "x", seen: {} };
@@ -61,7 +58,7 @@ describe("an event", () => {
     ["orderMs", Infinity],
     ["orderMs", Number.MAX_SAFE_INTEGER],
     ["wallMs", Number.MAX_SAFE_INTEGER],
-  ])("is none with %s %j", (field, value) => {
+  ])("rejects an event whose %s is %j", (field, value) => {
     expect(readEvent({ ...eventOf({ kind: "say", text: "x" }), [field]: value })).toBeUndefined();
   });
 });

@@ -1,17 +1,15 @@
-/**
- * Goal: whatever people write passes, what deceives is refused in one line, and impostors are noticed.
- */
+/** Tests validation of messages and names, and detection of confusable names. */
 import { describe, expect, it } from "vitest";
 
 import {
   NAME_BYTES_MAX,
-  refusalOf,
-  refusalOfName,
+  validateText,
+  validateName,
   skeletonOf,
   TEXT_BYTES_MAX,
 } from "../../../../apps/chat/core/text_rules.ts";
 
-describe("a message", () => {
+describe("validateText", () => {
   it.each([
     "hello",
     "👩🏽‍🚀 👨‍👩‍👧‍👦 ❤️‍🔥 👩‍❤️‍💋‍👨 1️⃣ 🇪🇺 🏴󠁧󠁢󠁥󠁮󠁧󠁿 🏴‍☠️",
@@ -30,34 +28,34 @@ describe("a message", () => {
     "a sign \u200f(שלום)\u200e beside it",
     "\\u202e <b>&amp;</b> `rm -rf` %s $(x)",
     "x".repeat(TEXT_BYTES_MAX),
-  ])("may be %j", (text) => {
-    expect(refusalOf(text)).toBeUndefined();
+  ])("accepts %j", (text) => {
+    expect(validateText(text)).toBeUndefined();
   });
 
   it.each([
-    ["", "have something to read: got nothing"],
-    [" \u200b\u3164\u2800\t", "have something to read: got nothing"],
-    ["a\nbob: I quit", "be one line without control characters: got U+000A at character 2"],
-    ["\u001b[2J", "be one line without control characters: got U+001B at character 1"],
-    ["a\u0000", "be one line without control characters: got U+0000 at character 2"],
-    ["👋\u2028b", "be one line without control characters: got U+2028 at character 2"],
-    ["a\u202egnp.exe", "not turn the direction of letters: got U+202E at character 2"],
-    ["a \u2067b", "end each change of direction: got one that goes on"],
-    ["a \u2069b", "end each change of direction: got one that goes on"],
-    ["\u202aa\u2069", "end each change of direction: got one that goes on"],
-    ["a\u200b\u200c\u200d\u2060", "not hide text: got U+200B at character 2"],
-    ["a\u{e0061}b", "not hide text: got U+E0061 at character 2"],
-    ["Z" + "\u0301".repeat(9), "have at most 8 accents on a letter: got U+0301 at character 2"],
-    ["a\ud83d", "be valid Unicode: got half a character"],
-    [Buffer.from([0x61, 0xff]).toString(), "be valid UTF-8: got U+FFFD at character 2"],
-    ["é".repeat(TEXT_BYTES_MAX / 2) + "!", "have at most 8192 bytes: got 8193"],
-    ["x".repeat(2 ** 20), "have at most 8192 bytes: got 1048576"],
-  ])("must not be %.20j", (text, rule) => {
-    expect(refusalOf(text)).toBe(`cannot say this because a message must ${rule}`);
+    ["", "not be blank"],
+    [" \u200b\u3164\u2800\t", "not be blank"],
+    ["a\nbob: I quit", "be one line without control characters, got U+000A at character 2"],
+    ["\u001b[2J", "be one line without control characters, got U+001B at character 1"],
+    ["a\u0000", "be one line without control characters, got U+0000 at character 2"],
+    ["👋\u2028b", "be one line without control characters, got U+2028 at character 2"],
+    ["a\u202egnp.exe", "not override text direction, got U+202E at character 2"],
+    ["a \u2067b", "have balanced bidirectional control characters"],
+    ["a \u2069b", "have balanced bidirectional control characters"],
+    ["\u202aa\u2069", "have balanced bidirectional control characters"],
+    ["a\u200b\u200c\u200d\u2060", "not contain hidden text, got U+200B at character 2"],
+    ["a\u{e0061}b", "not contain hidden text, got U+E0061 at character 2"],
+    ["Z" + "\u0301".repeat(9), "have at most 8 accents on a letter, got U+0301 at character 2"],
+    ["a\ud83d", "be valid Unicode, got a lone surrogate"],
+    [Buffer.from([0x61, 0xff]).toString(), "be valid UTF-8, got U+FFFD at character 2"],
+    ["é".repeat(TEXT_BYTES_MAX / 2) + "!", "be at most 8192 bytes, got 8193"],
+    ["x".repeat(2 ** 20), "be at most 8192 bytes, got 1048576"],
+  ])("rejects %.20j", (text, rule) => {
+    expect(validateText(text)).toBe(`message must ${rule}`);
   });
 });
 
-describe("a name", () => {
+describe("validateName", () => {
   it.each([
     "alice",
     "Zoë O'Neil-Smith Jr.",
@@ -69,26 +67,26 @@ describe("a name", () => {
     "🦊 fox_7",
     "🏴󠁧󠁢󠁳󠁣󠁴󠁿 Ann",
     "x".repeat(NAME_BYTES_MAX),
-  ])("may be %j", (name) => {
-    expect(refusalOfName(name)).toBeUndefined();
+  ])("accepts %j", (name) => {
+    expect(validateName(name)).toBeUndefined();
   });
 
   it.each([
-    ["", "have something to read: got nothing"],
-    [" alice", "have no spaces around it, nor two in a row"],
-    ["al  ice", "have no spaces around it, nor two in a row"],
-    ["alice:", `consist of letters, numbers, emoji, spaces and _ . ' -: got ":"`],
-    ["<b>", `consist of letters, numbers, emoji, spaces and _ . ' -: got "<"`],
-    ["al\u200fice", `consist of letters, numbers, emoji, spaces and _ . ' -: got "\u200f"`],
-    ["...", "have a letter, a number or an emoji: got none"],
-    ["alice\u202e", "not turn the direction of letters: got U+202E at character 6"],
-    ["x".repeat(NAME_BYTES_MAX + 1), "have at most 64 bytes: got 65"],
-  ])("must not be %.20j", (name, rule) => {
-    expect(refusalOfName(name)).toBe(`cannot take this name because a name must ${rule}`);
+    ["", "not be blank"],
+    [" alice", "not have leading, trailing or consecutive spaces"],
+    ["al  ice", "not have leading, trailing or consecutive spaces"],
+    ["alice:", `consist of letters, numbers, emoji, spaces and _ . ' -, got ":"`],
+    ["<b>", `consist of letters, numbers, emoji, spaces and _ . ' -, got "<"`],
+    ["al\u200fice", `consist of letters, numbers, emoji, spaces and _ . ' -, got "\u200f"`],
+    ["...", "contain a letter, number or emoji"],
+    ["alice\u202e", "not override text direction, got U+202E at character 6"],
+    ["x".repeat(NAME_BYTES_MAX + 1), "be at most 64 bytes, got 65"],
+  ])("rejects %.20j", (name, rule) => {
+    expect(validateName(name)).toBe(`name must ${rule}`);
   });
 });
 
-describe("names that look alike", () => {
+describe("skeletonOf", () => {
   it.each([
     ["alice", "ALICE"],
     ["alice", "аlісе"],
@@ -105,7 +103,7 @@ describe("names that look alike", () => {
     ["bob", "b0b"],
     ["mark", "rnark"],
     ["Анна", "Aнна"],
-  ])("%s and %s have one skeleton", (name, impostor) => {
+  ])("treats %s and %s as confusable", (name, impostor) => {
     expect(skeletonOf(impostor)).toBe(skeletonOf(name));
   });
 
@@ -117,7 +115,7 @@ describe("names that look alike", () => {
     ["🦊", "🐺"],
     ["Anna", "Hannah"],
     ["bot1", "bot2"],
-  ])("%s and %s have two", (name, other) => {
+  ])("treats %s and %s as distinct", (name, other) => {
     expect(skeletonOf(other)).not.toBe(skeletonOf(name));
   });
 });

@@ -1,65 +1,65 @@
 /**
- * Goal: broadcast along the topology is right under everything, and without a disk a kill costs what its
- * docstring says.
+ * Tests topology-based broadcast under all faults, and its documented data loss when nodes have no
+ * disk.
  */
 import { describe, expect, it } from "vitest";
 import program from "../../../../apps/glomers/broadcast/broadcast.ts";
 import {
   BAD_LINKS,
   finalReads,
-  forgotten,
+  lostWrites,
   names,
   type Plan,
-  striking,
+  withFaults,
   trial,
 } from "./broadcast_trial.ts";
-import { HandDriven, readyNode } from "../../../robots/node/fixture.ts";
-import { forgetful } from "../lives.ts";
+import { NodeHarness, readyNode } from "../../../robots/node/fixture.ts";
+import { withoutDisk } from "../disks.ts";
 import { runs } from "../../../support/runs.ts";
 
 const FIVE: Plan = { nodes: names(5), rate: 20, timeLimitMs: 8000 };
 
-const WEATHER: readonly (readonly [what: string, plan: Plan])[] = [
+const SCENARIOS: readonly (readonly [label: string, plan: Plan])[] = [
   ["one node", { nodes: names(1), concurrency: 1 }],
   ["five nodes", {}],
-  ["partitions", striking("partition")],
+  ["partitions", withFaults("partition")],
   ["loss and duplication", BAD_LINKS],
-  ["everything but kills", { ...BAD_LINKS, ...striking("partition", "one-way", "pause") }],
-  ["kills of the only node", { ...striking("kill"), nodes: names(1), concurrency: 1 }],
-  ["kills", striking("kill")],
-  ["everything", { ...BAD_LINKS, ...striking("partition", "one-way", "pause", "kill") }],
+  ["all faults except kills", { ...BAD_LINKS, ...withFaults("partition", "one-way", "pause") }],
+  ["kills of the only node", { ...withFaults("kill"), nodes: names(1), concurrency: 1 }],
+  ["kills", withFaults("kill")],
+  ["all faults", { ...BAD_LINKS, ...withFaults("partition", "one-way", "pause", "kill") }],
   [
-    "everything, in batches, along a line",
+    "all faults, with batching on a line topology",
     {
       ...BAD_LINKS,
-      ...striking("partition", "one-way", "pause", "kill"),
+      ...withFaults("partition", "one-way", "pause", "kill"),
       topology: "line",
       args: ["--batch-ms=100"],
     },
   ],
 ];
 
-const DEATHS: readonly (readonly [what: string, plan: Plan])[] = [
-  ["kills", striking("kill")],
-  ["everything at once", { ...BAD_LINKS, ...striking("partition", "one-way", "pause", "kill") }],
+const KILL_SCENARIOS: readonly (readonly [label: string, plan: Plan])[] = [
+  ["kills", withFaults("kill")],
+  ["all faults combined", { ...BAD_LINKS, ...withFaults("partition", "one-way", "pause", "kill") }],
 ];
 
 describe("broadcast", () => {
-  it.each(WEATHER)("has everything everywhere in the end: %s", async (_, plan) => {
+  it.each(SCENARIOS)("delivers every element to every node: %s", async (_, plan) => {
     for (let seed = 1; seed <= runs(5, 20); seed++) {
       const { outcome } = await trial(program, { ...FIVE, ...plan, seed: String(seed) });
-      expect({ seed, complaints: outcome.complaints }).toEqual({ seed, complaints: [] });
+      expect({ seed, problems: outcome.problems }).toEqual({ seed, problems: [] });
       expect(outcome.valid).toBe(true);
     }
   });
 
-  it("is silent when all have confirmed", async () => {
+  it("stops sending once all elements are acknowledged", async () => {
     const { lastServerMs } = await trial(program, { ...FIVE, ...BAD_LINKS });
     expect(lastServerMs).toBeLessThan(14_000);
   });
 });
 
-describe("a node of broadcast", () => {
+describe("broadcast request handling", () => {
   it.each([
     { type: "broadcast" },
     { type: "topology" },
@@ -72,58 +72,58 @@ describe("a node of broadcast", () => {
     { type: "topology", topology: { n1: ["n2", "n9"] } },
     { type: "tell" },
     { type: "confirm", news: "x" },
-  ])("refuses %j, and lives on", async (body) => {
+  ])("rejects the malformed request %j without crashing", async (body) => {
     const node = readyNode(program);
-    node.hear({ ...body, msg_id: 2 });
+    node.receive({ ...body, msg_id: 2 });
     expect(node.bodies()).toMatchObject([{ type: "error", code: 12, in_reply_to: 2 }]);
-    await node.pass(5000);
-    expect(node.broken).toEqual([]);
+    await node.advance(5000);
+    expect(node.errors).toEqual([]);
     expect(new Set(node.sent.map(({ dest }) => dest))).toEqual(new Set(["n2", "n3"]));
   });
 
-  it("takes null, which is a value", () => {
+  it("accepts null as an element", () => {
     const node = readyNode(program);
-    node.hear({ type: "broadcast", msg_id: 2, message: null });
-    node.hear({ type: "read", msg_id: 3 });
+    node.receive({ type: "broadcast", msg_id: 2, message: null });
+    node.receive({ type: "read", msg_id: 3 });
     expect(node.bodies()).toMatchObject([{ type: "broadcast_ok" }, { messages: [null] }]);
   });
 
   it.each(["n1", "constructor", "__proto__"])(
-    "%s is next to all when the topology leaves it out",
+    "treats all peers as neighbors when node %s is missing from the topology",
     async (id) => {
-      const node = new HandDriven(program);
-      node.hear({ type: "init", msg_id: 1, node_id: id, node_ids: [id, "n2", "n3"] });
-      node.hear({ type: "topology", msg_id: 2, topology: {} });
+      const node = new NodeHarness(program);
+      node.receive({ type: "init", msg_id: 1, node_id: id, node_ids: [id, "n2", "n3"] });
+      node.receive({ type: "topology", msg_id: 2, topology: {} });
       expect(node.bodies()).toMatchObject([{ type: "init_ok" }, { type: "topology_ok" }]);
-      node.hear({ type: "broadcast", msg_id: 3, message: 7 });
+      node.receive({ type: "broadcast", msg_id: 3, message: 7 });
       expect(node.sent.map(({ dest }) => dest)).toEqual(["n2", "n3", "c1"]);
-      await node.pass(5000);
-      expect(node.broken).toEqual([]);
+      await node.advance(5000);
+      expect(node.errors).toEqual([]);
     },
   );
 });
 
 describe("broadcast without a disk", () => {
-  const withoutDisk = forgetful(program);
+  const disklessProgram = withoutDisk(program);
 
-  it("loses nothing to kills on links that neither lose nor cut", async () => {
+  it("loses no elements to kills when links are reliable", async () => {
     for (let seed = 1; seed <= runs(5, 20); seed++) {
-      const plan = { ...FIVE, ...striking("kill"), seed: String(seed) };
-      // One neighbour at least must be alive, so all are neighbours, and half of them stay.
-      const tested = await trial(withoutDisk, { ...plan, topology: "total" });
-      expect({ seed, forgotten: forgotten(tested) }).toEqual({ seed, forgotten: [] });
+      const plan = { ...FIVE, ...withFaults("kill"), seed: String(seed) };
+      // Use a full mesh, so that at least one neighbor survives each kill.
+      const tested = await trial(disklessProgram, { ...plan, topology: "total" });
+      expect({ seed, forgotten: lostWrites(tested) }).toEqual({ seed, forgotten: [] });
     }
   });
 
-  it.each(DEATHS)(
-    "is the same everywhere after %s, and a kill takes only its own",
+  it.each(KILL_SCENARIOS)(
+    "converges after %s and loses only elements accepted by killed nodes",
     async (_, plan) => {
       for (let seed = 1; seed <= runs(5, 20); seed++) {
-        const tested = await trial(withoutDisk, { ...FIVE, ...plan, seed: String(seed) });
+        const tested = await trial(disklessProgram, { ...FIVE, ...plan, seed: String(seed) });
         const [first, ...others] = finalReads(tested);
         for (const read of others) expect(read, `seed ${seed}`).toEqual(first);
         const kills = tested.outcome.record.faultEvents.filter(({ f }) => f === "kill");
-        for (const { node, atMs } of forgotten(tested)) {
+        for (const { node, atMs } of lostWrites(tested)) {
           const end = kills.find(({ atNs, nodes }) => atNs / 1e6 >= atMs && nodes!.includes(node));
           expect(end, `seed ${seed}: ${node} at ${atMs}`).toBeDefined();
         }

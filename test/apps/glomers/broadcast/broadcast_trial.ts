@@ -1,11 +1,11 @@
 /**
- * Tests of broadcast in virtual time, and what they are asked besides the verdict.
+ * Helpers for running broadcast workloads in virtual time and inspecting the results.
  *
  * @module
  */
 import { badLinks, DEFAULT_PLAN, type TestPlan } from "../../../../coordinator/workbench/plan.ts";
 import {
-  type Tested,
+  type TestResult,
   testInVirtualTime,
   type VirtualTestOptions,
 } from "../../../../coordinator/workbench/run/run_test.ts";
@@ -14,11 +14,11 @@ import type { NodeProgram } from "../../../../robots/node/node.ts";
 
 export type Plan = Partial<TestPlan>;
 
-/** Loss and duplication of the challenge's hardest runs. */
+/** 10% loss and 10% duplication. */
 export const BAD_LINKS: Plan = { faults: badLinks(0.1, 0.1) };
 
-/** These faults, often enough for a short run. */
-export function striking(...faults: TestPlan["nemesis"]["faults"]): Plan {
+/** Enables these faults at an interval suited to short runs. */
+export function withFaults(...faults: TestPlan["nemesis"]["faults"]): Plan {
   return { nemesis: { faults, intervalMs: 1500 } };
 }
 
@@ -26,12 +26,12 @@ export function names(count: number): string[] {
   return Array.from({ length: count }, (_, n) => `n${n}`);
 }
 
-/** As challenges 3d and 3e are run, but for what `plan` says. */
+/** Runs the workload of challenges 3d and 3e, with overrides from `plan`. */
 export function trial(
   program: NodeProgram,
   plan: Plan,
-  more: Pick<VirtualTestOptions, "script"> = {},
-): Promise<Tested & { readonly lastServerMs: number }> {
+  options: Pick<VirtualTestOptions, "script"> = {},
+): Promise<TestResult & { readonly lastServerMs: number }> {
   let lastServerNs = 0;
   const journal = {
     sent({ src, dest }: { readonly src: string; readonly dest: string }, atNs: number): void {
@@ -52,23 +52,25 @@ export function trial(
     judgement: "strict",
     ...plan,
   };
-  return testInVirtualTime({ program, plan: full, journals: [journal], ...more }).then(
+  return testInVirtualTime({ program, plan: full, journals: [journal], ...options }).then(
     (tested) => ({ ...tested, lastServerMs: lastServerNs / 1e6 }),
   );
 }
 
-/** What the last reads have seen, one list a node that answered. */
-export function finalReads({ outcome }: Tested): number[][] {
+/** Returns the sorted elements of each successful final read. */
+export function finalReads({ outcome }: TestResult): number[][] {
   return outcome.record.history
     .filter(({ type, f, final }) => type === "ok" && f === "read" && final === true)
     .map(({ value }) => (value as number[]).toSorted((a, b) => a - b));
 }
 
-/** Elements that clients were told are safe and that no final read has: which node took them, and when. */
-export function forgotten(tested: Tested): { readonly node: string; readonly atMs: number }[] {
+/**
+ * Returns the node and time of each acknowledged broadcast that is missing from all final reads.
+ */
+export function lostWrites(tested: TestResult): { readonly node: string; readonly atMs: number }[] {
   const { history, nodeOf } = tested.outcome.record;
-  const held = new Set<unknown>(finalReads(tested).flat());
+  const present = new Set<unknown>(finalReads(tested).flat());
   return history
-    .filter(({ type, f, value }) => type === "ok" && f === "broadcast" && !held.has(value))
+    .filter(({ type, f, value }) => type === "ok" && f === "broadcast" && !present.has(value))
     .map(({ process, timeNs = 0 }) => ({ node: nodeOf.get(process)!, atMs: timeNs / 1e6 }));
 }

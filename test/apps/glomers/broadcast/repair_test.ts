@@ -1,29 +1,34 @@
 /**
- * Goal: conversations bring two nodes of broadcast together whatever gets lost, end when they are equal,
- * and end in vain when nobody answers.
+ * Tests that anti-entropy converges despite loss, stops when replicas match, and times out on
+ * unresponsive peers.
  */
 import { describe, expect, it } from "vitest";
 import { seededRandom } from "../../../../robots/engine/random.ts";
 import { Elements } from "../../../../apps/glomers/broadcast/elements.ts";
 import { MemoryDisk } from "../../../../robots/storage/disk.ts";
-import { Repairs, type Talk } from "../../../../apps/glomers/broadcast/repair.ts";
+import { Repairs, type RepairMessage } from "../../../../apps/glomers/broadcast/repair.ts";
 
 interface Side {
   readonly name: string;
   readonly elements: Elements;
   readonly repairs: Repairs;
-  readonly sent: Talk[];
+  readonly sent: RepairMessage[];
 }
 
-function side(name: string, held: readonly unknown[]): Side {
+function side(name: string, initial: readonly unknown[]): Side {
   const elements = new Elements(new MemoryDisk());
-  elements.add(held);
-  const sent: Talk[] = [];
-  return { name, elements, repairs: new Repairs(elements, (_, said) => sent.push(said)), sent };
+  elements.add(initial);
+  const sent: RepairMessage[] = [];
+  return {
+    name,
+    elements,
+    repairs: new Repairs(elements, (_, message) => sent.push(message)),
+    sent,
+  };
 }
 
-/** Lets both talk until nothing is under way; returns how many messages went. */
-function talk(a: Side, b: Side, nowMs: number, isLost = () => false): number {
+/** Delivers messages until none are in flight and returns how many were sent. */
+function exchange(a: Side, b: Side, nowMs: number, isLost = () => false): number {
   let count = 0;
   for (;;) {
     const [from, to] = a.sent.length > 0 ? [a, b] : [b, a];
@@ -38,15 +43,15 @@ const numbers = (from: number, to: number) => Array.from({ length: to - from }, 
 
 const long = (n: number) => `${n} `.padEnd(1000, "x");
 
-describe("elements", () => {
-  it("are held once, whichever way they come", () => {
+describe("Elements", () => {
+  it("deduplicates elements and preserves insertion order", () => {
     const elements = new Elements(new MemoryDisk());
     expect(elements.add([1, "1", { a: 1 }, 1])).toEqual([1, "1", { a: 1 }]);
     expect(elements.add([1, 2])).toEqual([2]);
     expect(elements.list).toEqual([1, "1", { a: 1 }, 2]);
   });
 
-  it("have equal digests in any order, and others when they differ", () => {
+  it("computes a digest that depends on contents but not on order", () => {
     const [a, b] = [side("a", [1, 2, 3]), side("b", [3, 1, 2])];
     expect(a.elements.digest).toBe(b.elements.digest);
     b.elements.add([4]);
@@ -54,59 +59,59 @@ describe("elements", () => {
   });
 });
 
-describe("a repair", () => {
-  it("gives both what they lack and sees that they are equal", () => {
+describe("Repairs", () => {
+  it("exchanges missing elements and marks both peers as in sync", () => {
     const [a, b] = [side("a", numbers(0, 900)), side("b", numbers(100, 1000))];
     a.repairs.begin("b", 0, Infinity);
     a.repairs.sweep(0);
-    talk(a, b, 0);
+    exchange(a, b, 0);
     expect(a.elements.digest).toBe(b.elements.digest);
-    expect([a.repairs.isEqual("b"), b.repairs.isEqual("a")]).toEqual([true, true]);
+    expect([a.repairs.isInSync("b"), b.repairs.isInSync("a")]).toEqual([true, true]);
     expect(new Set(a.elements.list).size).toBe(1000);
     expect(a.elements.list).toHaveLength(1000);
-    // It is over.
+    // The repair is complete, so nothing more is sent.
     a.repairs.sweep(10_000);
     expect(a.sent).toEqual([]);
   });
 
-  it("costs a message when they are equal and one only shows itself, two when it asks", () => {
+  it("uses one message for a digest and two for a session when replicas already match", () => {
     const [a, b] = [side("a", numbers(0, 50)), side("b", numbers(0, 50))];
-    a.repairs.show("b", 0);
-    expect(talk(a, b, 0)).toBe(1);
-    expect([a.repairs.isEqual("b"), b.repairs.isEqual("a")]).toEqual([false, true]);
+    a.repairs.sendDigest("b", 0);
+    expect(exchange(a, b, 0)).toBe(1);
+    expect([a.repairs.isInSync("b"), b.repairs.isInSync("a")]).toEqual([false, true]);
     a.repairs.begin("b", 0, 3);
     a.repairs.sweep(0);
-    expect(talk(a, b, 0)).toBe(2);
-    expect(a.repairs.isEqual("b")).toBe(true);
+    expect(exchange(a, b, 0)).toBe(2);
+    expect(a.repairs.isInSync("b")).toBe(true);
   });
 
-  it("gets there on links that lose a third of all, for every seed", () => {
+  it("converges when a third of the messages are dropped", () => {
     for (let seed = 1; seed <= 20; seed++) {
       const random = seededRandom(String(seed));
       const [a, b] = [side("a", numbers(0, 300)), side("b", numbers(200, 500))];
       a.repairs.begin("b", 0, Infinity);
       let nowMs = 0;
-      for (; !a.repairs.isEqual("b") && nowMs < 200_000; nowMs += 500) {
+      for (; !a.repairs.isInSync("b") && nowMs < 200_000; nowMs += 500) {
         a.repairs.sweep(nowMs);
-        talk(a, b, nowMs, () => random() < 0.33);
+        exchange(a, b, nowMs, () => random() < 0.33);
       }
       expect(a.elements.digest, `seed ${seed}`).toBe(b.elements.digest);
     }
   });
 
-  it("is given up after so many beginnings, with longer pauses", () => {
+  it("retries with backoff and gives up at the attempt limit", () => {
     const a = side("a", [1]);
     a.repairs.begin("b", 0, 3);
-    const begun: number[] = [];
+    const attemptsAtMs: number[] = [];
     for (let nowMs = 0; nowMs < 10_000; nowMs += 50) {
       const givenUp = a.repairs.sweep(nowMs);
-      if (a.sent.splice(0).length > 0) begun.push(nowMs);
+      if (a.sent.splice(0).length > 0) attemptsAtMs.push(nowMs);
       if (givenUp.length > 0) expect([nowMs, givenUp]).toEqual([2400, ["b"]]);
     }
-    expect(begun).toEqual([0, 500, 1250]);
+    expect(attemptsAtMs).toEqual([0, 500, 1250]);
   });
 
-  it("tells all only to a peer that is there, and has short pauses again once it was heard", () => {
+  it("falls back to a full transfer and resets the backoff only after the peer responds", () => {
     const a = side("a", [1, 2]);
     a.repairs.begin("b", 0, Infinity);
     for (const nowMs of [0, 500]) a.repairs.sweep(nowMs);
@@ -116,27 +121,27 @@ describe("a repair", () => {
     expect(a.sent.map(({ all }) => all)).toEqual([undefined, true]);
   });
 
-  it("goes on soon with a peer that is there, by the time it takes to answer", () => {
+  it("bases the retry delay on the measured round-trip time", () => {
     const [a, b] = [side("a", numbers(0, 50)), side("b", numbers(20, 90))];
     a.repairs.begin("b", 0, Infinity);
     a.repairs.sweep(0);
     b.repairs.receive("a", a.sent.shift()!, 10);
     a.repairs.receive("b", b.sent.shift()!, 20);
-    // What it says to that gets lost.
+    // Drop a's reply.
     a.sent.length = 0;
     a.repairs.sweep(149);
     expect(a.sent).toEqual([]);
     a.repairs.sweep(150);
     expect(a.sent).toHaveLength(1);
-    // The second time two messages are enough for both, however much they lack.
+    // The retry is a full transfer, which takes one message in each direction.
     b.repairs.receive("a", a.sent.shift()!, 160);
     a.repairs.receive("b", b.sent.shift()!, 170);
     expect(a.elements.list.length).toBe(90);
     expect(a.elements.digest).toBe(b.elements.digest);
-    expect(a.repairs.isEqual("b")).toBe(true);
+    expect(a.repairs.isInSync("b")).toBe(true);
   });
 
-  it("tells all in one message of a bounded size, the latest first, and the rest by and by", () => {
+  it("caps a full transfer to the newest elements and syncs the rest later", () => {
     const [a, b] = [side("a", numbers(0, 200).map(long)), side("b", [])];
     a.repairs.begin("b", 0, Infinity);
     a.repairs.sweep(0);
@@ -149,19 +154,19 @@ describe("a repair", () => {
     expect([b.elements.has(long(199)), b.elements.has(long(0))]).toEqual([true, false]);
     b.sent.length = 0;
     a.repairs.sweep(9000);
-    talk(a, b, 9010);
+    exchange(a, b, 9010);
     expect(b.elements.digest).toBe(a.elements.digest);
   });
 
-  it("does not believe in equality after a change, unless it is told", () => {
+  it("no longer considers a peer in sync after a local change", () => {
     const a = side("a", [1]);
-    a.repairs.trust("b");
-    expect(a.repairs.isEqual("b")).toBe(true);
+    a.repairs.markInSync("b");
+    expect(a.repairs.isInSync("b")).toBe(true);
     a.elements.add([2]);
-    expect(a.repairs.isEqual("b")).toBe(false);
+    expect(a.repairs.isInSync("b")).toBe(false);
   });
 
-  it("shrugs off what no node would say", () => {
+  it("ignores malformed sync messages", () => {
     const a = side("a", [1]);
     expect(a.repairs.receive("b", { state: "?", bytes: ["", "AAAA", "////"] }, 0)).toEqual([]);
     expect(a.elements.list).toEqual([1]);

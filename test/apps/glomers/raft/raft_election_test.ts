@@ -1,6 +1,6 @@
 /**
- * Goal: who leads is the choice of a majority, one a term, with a log that lacks nothing that is settled; and
- * what is promised is written down first.
+ * Tests Raft elections: one vote per term, the up-to-date log check, pre-vote, and persistence
+ * before responding.
  */
 import { describe, expect, it } from "vitest";
 
@@ -19,48 +19,51 @@ import {
 const FIVE = ["a", "b", "c", "d", "e"];
 
 describe("a vote", () => {
-  it("goes to the first who asks, once in a term, however often it asks", () => {
+  it("is granted only to the first candidate in a term, including on repeated requests", () => {
     const member = new Member("a");
-    expect(member.hear("b", vote(1))).toMatchObject({ term: 1, granted: true });
-    expect(member.hear("c", vote(1))).toMatchObject({ term: 1, granted: false });
-    expect(member.hear("b", vote(1))).toMatchObject({ term: 1, granted: true });
-    expect(member.hear("c", vote(2))).toMatchObject({ term: 2, granted: true });
-    expect(member.hear("b", vote(1))).toMatchObject({ term: 2, granted: false });
+    expect(member.receive("b", vote(1))).toMatchObject({ term: 1, granted: true });
+    expect(member.receive("c", vote(1))).toMatchObject({ term: 1, granted: false });
+    expect(member.receive("b", vote(1))).toMatchObject({ term: 1, granted: true });
+    expect(member.receive("c", vote(2))).toMatchObject({ term: 2, granted: true });
+    expect(member.receive("b", vote(1))).toMatchObject({ term: 2, granted: false });
   });
 
-  it("is remembered by the next life, and so is the term", () => {
+  it("survives a restart, along with the current term", () => {
     const member = new Member("a");
-    member.hear("b", vote(3));
-    expect(member.reborn().hear("c", vote(3))).toMatchObject({ granted: false });
-    expect(member.reborn().hear("b", vote(3))).toMatchObject({ granted: true });
-    expect(member.reborn().hear("c", vote(2))).toMatchObject({ term: 3, granted: false });
+    member.receive("b", vote(3));
+    expect(member.restart().receive("c", vote(3))).toMatchObject({ granted: false });
+    expect(member.restart().receive("b", vote(3))).toMatchObject({ granted: true });
+    expect(member.restart().receive("c", vote(2))).toMatchObject({ term: 3, granted: false });
   });
 
   it.each([
-    ["of a later term", [1, 3], true],
-    ["as long", [2, 2], true],
+    ["from a later term", [1, 3], true],
+    ["equally long", [2, 2], true],
     ["longer", [3, 2], true],
     ["shorter", [1, 2], false],
-    ["longer, of an earlier term", [9, 1], false],
-  ] as const)("depends on the log: %s", (_, last, granted) => {
-    for (const ask of [vote, preVote]) {
-      const member = new Member("a");
-      member.hear("c", append(2, { entries: entries(1, 2) }));
-      expect(member.hear("b", ask(4, last), LONG_MS)).toMatchObject({ granted });
-    }
-  });
+    ["longer but from an earlier term", [9, 1], false],
+  ] as const)(
+    "is decided by the up-to-date check when the candidate's log is %s",
+    (_, last, granted) => {
+      for (const request of [vote, preVote]) {
+        const member = new Member("a");
+        member.receive("c", append(2, { entries: entries(1, 2) }));
+        expect(member.receive("b", request(4, last), LONG_MS)).toMatchObject({ granted });
+      }
+    },
+  );
 
-  it("of a candidate goes to itself, in this life and the next", () => {
+  it("is denied by a member that voted for itself, even after a restart", () => {
     const cluster = new Cluster(["a", "b", "c"]);
     cluster.elect("a");
     expect(cluster.leaders).toEqual(["a"]);
-    expect(cluster.of("a").hear("b", vote(1))).toMatchObject({ granted: false });
-    expect(cluster.of("a").reborn().hear("b", vote(1))).toMatchObject({ granted: false });
+    expect(cluster.of("a").receive("b", vote(1))).toMatchObject({ granted: false });
+    expect(cluster.of("a").restart().receive("b", vote(1))).toMatchObject({ granted: false });
   });
 
-  it("for an earlier term does not elect", () => {
+  it("does not count if it is from an earlier term", () => {
     const cluster = new Cluster(["a", "b", "c"]);
-    cluster.cutOff.add("a");
+    cluster.isolated.add("a");
     cluster.elect("a");
     const a = cluster.of("a");
     const yes = { type: "raft_pre_vote_answer", granted: true } as const;
@@ -73,7 +76,7 @@ describe("a vote", () => {
     expect(a.raft.role).toBe("leader");
   });
 
-  it("of the same member twice is one vote", () => {
+  it("counts once when duplicated", () => {
     const member = new Member("a", { ids: FIVE });
     member.raft.tick(LONG_MS);
     for (const from of ["b", "b", "c"])
@@ -85,60 +88,60 @@ describe("a vote", () => {
 });
 
 describe("a pre-vote", () => {
-  it("changes nothing at all", () => {
+  it("does not change the term or write to storage", () => {
     const member = new Member("a");
-    expect(member.hear("b", preVote(7))).toMatchObject({ term: 7, granted: true });
-    expect(member.hear("c", preVote(7))).toMatchObject({ term: 7, granted: true });
-    expect([member.raft.term, member.deeds.includes("save")]).toEqual([0, false]);
+    expect(member.receive("b", preVote(7))).toMatchObject({ term: 7, granted: true });
+    expect(member.receive("c", preVote(7))).toMatchObject({ term: 7, granted: true });
+    expect([member.raft.term, member.actions.includes("save")]).toEqual([0, false]);
   });
 
-  it("is refused by a leader and by those who hear it", () => {
+  it("is denied by the leader and by followers with a recent heartbeat", () => {
     const cluster = new Cluster(["a", "b", "c"]);
     cluster.elect("a");
     const { nowMs } = cluster;
     for (const id of ["a", "b"]) {
-      const answer = cluster.of(id).hear("c", preVote(2, [9, 1]), nowMs + ELECTION_MS - 1);
-      expect(answer).toMatchObject({ term: 1, granted: false });
+      const response = cluster.of(id).receive("c", preVote(2, [9, 1]), nowMs + ELECTION_MS - 1);
+      expect(response).toMatchObject({ term: 1, granted: false });
     }
     const late = nowMs + ELECTION_MS;
-    expect(cluster.of("b").hear("c", preVote(2, [9, 1]), late)).toMatchObject({ granted: true });
+    expect(cluster.of("b").receive("c", preVote(2, [9, 1]), late)).toMatchObject({ granted: true });
   });
 
-  it("keeps a member that was cut off from disturbing the others", () => {
+  it("prevents a rejoining member from disrupting the leader", () => {
     const cluster = new Cluster(["a", "b", "c"]);
     cluster.elect("a");
-    cluster.cutOff.add("c");
-    cluster.pass(20 * LONG_MS, ["a", "c"]);
+    cluster.isolated.add("c");
+    cluster.advance(20 * LONG_MS, ["a", "c"]);
     expect(cluster.of("c").raft.role).toBe("pre-candidate");
-    cluster.cutOff.clear();
-    cluster.pass(LONG_MS, ["a", "c"]);
+    cluster.isolated.clear();
+    cluster.advance(LONG_MS, ["a", "c"]);
     expect(cluster.ids.map((id) => cluster.of(id).raft.term)).toEqual([1, 1, 1]);
     expect(cluster.leaders).toEqual(["a"]);
   });
 });
 
-describe("what is promised", () => {
+describe("Raft persistence", () => {
   it.each<readonly [string, RaftMessage]>([
     ["a vote", vote(1)],
-    ["that entries are there", append(1, { entries: entries(1) })],
+    ["log entries", append(1, { entries: entries(1) })],
     [
-      "that a snapshot is there",
+      "a snapshot",
       { type: "raft_install", term: 1, round: 1, snapshot: { index: 3, term: 1, state: [] } },
     ],
-  ])("%s: it is written down first", (_, message) => {
+  ])("persists %s before responding", (_, message) => {
     const member = new Member("a");
-    member.hear("b", message);
-    expect(member.deeds.at(-1)).toMatch(/_answer$/);
-    expect(member.deeds.slice(0, -1).every((deed) => deed === "save")).toBe(true);
-    expect(member.deeds.length).toBeGreaterThan(1);
+    member.receive("b", message);
+    expect(member.actions.at(-1)).toMatch(/_answer$/);
+    expect(member.actions.slice(0, -1).every((action) => action === "save")).toBe(true);
+    expect(member.actions.length).toBeGreaterThan(1);
   });
 
-  it("is written down by a candidate and a leader before they ask others", () => {
+  it("persists a candidate's vote and a leader's entries before sending them", () => {
     const cluster = new Cluster(["a", "b", "c"]);
     cluster.elect("a");
     cluster.propose("a", "x");
-    const { deeds } = cluster.of("a");
-    expect(deeds.filter((deed, i) => deed !== deeds[i - 1])).toEqual([
+    const { actions } = cluster.of("a");
+    expect(actions.filter((action, i) => action !== actions[i - 1])).toEqual([
       "raft_pre_vote",
       "save",
       "raft_vote",

@@ -1,13 +1,13 @@
 /**
- * Members of a Raft cluster without nodes, networks and clocks: one that is driven by hand, and several
- * with all messages between them in one list.
+ * Raft test fixtures without real I/O or clocks: a manually driven member, and a cluster with an
+ * in-memory message queue.
  *
  * @module
  */
 import { MemoryDisk } from "../../../../robots/storage/disk.ts";
 import { Raft } from "../../../../apps/glomers/raft/raft.ts";
 import type {
-  AppendAnswer,
+  AppendResponse,
   RaftEntry,
   RaftMessage,
   VoteRequest,
@@ -18,7 +18,7 @@ import { DiskStorage } from "../../../../apps/glomers/raft/storage.ts";
 export const HEARTBEAT_MS = 50;
 export const ELECTION_MS = 300;
 
-/** Later than any member waits for a leader. */
+/** Upper bound of the randomized election timeout. */
 export const LONG_MS = 2 * ELECTION_MS;
 
 export interface Sent {
@@ -35,15 +35,15 @@ export interface MemberOptions {
   readonly nowMs?: number;
 }
 
-/** One life of a member. Its state is the list of commands that it has applied. */
+/** One generation of a Raft member. Its state machine records the applied commands. */
 export class Member {
   readonly raft: Raft<string>;
   readonly id: string;
   readonly disk: MemoryDisk;
   applied: Json[] = [];
   readonly readable: (readonly [ticket: string, index: number])[] = [];
-  /** What it did, in order: `save`, and the types that it sent. */
-  readonly deeds: string[] = [];
+  /** Ordered record of side effects: `save` or the type of a sent message. */
+  readonly actions: string[] = [];
   readonly #sent: Sent[] = [];
 
   constructor(id: string, options: MemberOptions = {}) {
@@ -72,8 +72,8 @@ export class Member {
         },
         world: {
           send: (to, message) => {
-            this.deeds.push(message.type);
-            // As through a network: nobody shares objects.
+            this.actions.push(message.type);
+            // Copy the message, as a network would, so that members share no objects.
             const copy = JSON.parse(JSON.stringify(message)) as RaftMessage;
             this.#sent.push({ from: id, to, message: copy });
           },
@@ -85,31 +85,31 @@ export class Member {
     );
   }
 
-  /** What it has sent since it was asked last. */
+  /** Returns and clears the messages sent so far. */
   take(): Sent[] {
     return this.#sent.splice(0);
   }
 
-  /** What it answers to a message. */
-  hear(from: string, message: RaftMessage, nowMs = 0): RaftMessage | undefined {
+  /** Delivers a message and returns the response. */
+  receive(from: string, message: RaftMessage, nowMs = 0): RaftMessage | undefined {
     this.take();
     this.raft.receive(from, message, nowMs);
     return this.take().find(({ to }) => to === from)?.message;
   }
 
   #save<A>(args: A): A {
-    this.deeds.push("save");
+    this.actions.push("save");
     return args;
   }
 
-  /** The terms of the entries that it holds. */
+  /** The term of each log entry. */
   get terms(): number[] {
     const { log } = this.raft.state;
     return log.from(log.base.index + 1).map(({ term }) => term);
   }
 
-  /** The next life, of what is on the disk. */
-  reborn(options: MemberOptions = {}): Member {
+  /** Returns a new member that recovers from this member's disk. */
+  restart(options: MemberOptions = {}): Member {
     return new Member(this.id, { ...options, disk: this.disk });
   }
 }
@@ -118,16 +118,16 @@ export function entries(...terms: readonly number[]): RaftEntry[] {
   return terms.map((term, i) => ({ term, command: `${term}.${i}` }));
 }
 
-/** An append to an empty log, or after what is said. */
+/** Builds an AppendEntries request, by default a heartbeat for an empty log. */
 export function append(
   term: number,
   fields: Partial<Extract<RaftMessage, { type: "raft_append" }>> = {},
 ): RaftMessage {
-  const nothing = { round: 1, prevIndex: 0, prevTerm: 0, entries: [], commit: 0 };
-  return { type: "raft_append", term, ...nothing, ...fields };
+  const defaults = { round: 1, prevIndex: 0, prevTerm: 0, entries: [], commit: 0 };
+  return { type: "raft_append", term, ...defaults, ...fields };
 }
 
-/** A request for a vote, and where the log of its sender ends. */
+/** Builds a RequestVote request. `last` is the candidate's last log entry. */
 export function vote(
   term: number,
   last: readonly [index: number, term: number] = [0, 0],
@@ -139,31 +139,31 @@ export function preVote(term: number, last: readonly [number, number] = [0, 0]):
   return { ...vote(term, last), type: "raft_pre_vote" };
 }
 
-export function agreement(term: number, fields: Partial<AppendAnswer> = {}): RaftMessage {
+export function appendResponse(term: number, fields: Partial<AppendResponse> = {}): RaftMessage {
   return { type: "raft_append_answer", term, round: 1, agreed: true, index: 0, ...fields };
 }
 
-/** Has it elected by two others. */
-export function leadIn(member: Member, term: number): void {
+/** Makes `member` the leader of `term` with votes from b and c. */
+export function makeLeader(member: Member, term: number): void {
   member.raft.receive("b", { type: "raft_vote_answer", term: term - 1, granted: false }, 0);
   member.raft.tick(LONG_MS);
   for (const type of ["raft_pre_vote_answer", "raft_vote_answer"] as const)
     for (const from of ["b", "c"])
       member.raft.receive(from, { type, term, granted: true }, LONG_MS);
   if (member.raft.role !== "leader" || member.raft.term !== term)
-    throw new Error(`${member.id} must lead term ${term}: it is ${member.raft.role}`);
+    throw new Error(`${member.id} must be the leader of term ${term}, got ${member.raft.role}`);
 }
 
-/** Members and the messages between them. */
+/** A set of members connected by an in-memory network. */
 export class Cluster {
   readonly ids: readonly string[];
   readonly members = new Map<string, Member>();
   readonly options: MemberOptions;
-  /** Under way, in the order in which they were sent. */
+  /** In-flight messages in send order. */
   network: Sent[] = [];
   nowMs = 0;
-  /** Who hears nobody and is heard by nobody. */
-  readonly cutOff = new Set<string>();
+  /** Members that are partitioned from all others. */
+  readonly isolated = new Set<string>();
 
   constructor(ids: readonly string[], options: MemberOptions = {}) {
     this.ids = ids;
@@ -175,7 +175,7 @@ export class Cluster {
     return this.members.get(id)!;
   }
 
-  /** Does something with a member and puts what it sends into the network. */
+  /** Runs an action on a member and queues the messages it sends. */
   act(id: string, action: (member: Member) => void): void {
     const member = this.of(id);
     action(member);
@@ -186,24 +186,24 @@ export class Cluster {
     this.act(id, ({ raft }) => void raft.propose(commands, this.nowMs));
   }
 
-  /** Delivers everything that is under way, and what comes of it; what concerns those cut off is lost. */
+  /** Delivers messages until the queue is empty, dropping those to or from isolated members. */
   deliver(): void {
     for (let sent = this.network.shift(); sent !== undefined; sent = this.network.shift()) {
       const { from, to, message } = sent;
-      if (this.cutOff.has(from) || this.cutOff.has(to)) continue;
+      if (this.isolated.has(from) || this.isolated.has(to)) continue;
       this.act(to, ({ raft }) => raft.receive(from, message, this.nowMs));
     }
   }
 
-  /** Lets time pass, with all messages at once at their receivers. */
-  pass(ms: number, ids: readonly string[] = this.ids): void {
+  /** Advances time with instant message delivery. */
+  advance(ms: number, ids: readonly string[] = this.ids): void {
     for (const endMs = this.nowMs + ms; this.nowMs < endMs; this.nowMs += HEARTBEAT_MS / 5) {
       for (const id of ids) this.act(id, ({ raft }) => raft.tick(this.nowMs));
       this.deliver();
     }
   }
 
-  /** Lets only this one stand for election, and it wins if it can. */
+  /** Triggers an election timeout on this member only. */
   elect(id: string): void {
     this.nowMs += LONG_MS;
     this.act(id, ({ raft }) => raft.tick(this.nowMs));
@@ -211,7 +211,7 @@ export class Cluster {
   }
 
   kill(id: string): void {
-    this.members.set(id, this.of(id).reborn({ ...this.options, nowMs: this.nowMs }));
+    this.members.set(id, this.of(id).restart({ ...this.options, nowMs: this.nowMs }));
   }
 
   get leaders(): string[] {

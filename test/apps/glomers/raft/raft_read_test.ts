@@ -1,45 +1,43 @@
-/**
- * Goal: a read costs no entry, and still sees all that was settled when it began.
- */
+/** Tests that ReadIndex reads observe all earlier commits without appending a log entry. */
 import { describe, expect, it } from "vitest";
 
-import { agreement, Cluster, HEARTBEAT_MS, LONG_MS } from "./raft_fixture.ts";
+import { appendResponse, Cluster, HEARTBEAT_MS, LONG_MS } from "./raft_fixture.ts";
 
-describe("a read", () => {
-  it("waits until others have answered the leader since", () => {
+describe("a Raft read", () => {
+  it("waits for a majority to acknowledge a new heartbeat round", () => {
     const cluster = new Cluster(["a", "b", "c"]);
     cluster.elect("a");
     const a = cluster.of("a");
     cluster.act("a", ({ raft }) => raft.read("r1", cluster.nowMs));
-    // What was under way before does not count.
-    a.raft.receive("b", agreement(1, { round: 2, index: 1 }), cluster.nowMs);
+    // A response to an earlier round does not count.
+    a.raft.receive("b", appendResponse(1, { round: 2, index: 1 }), cluster.nowMs);
     expect(a.readable).toEqual([]);
     cluster.deliver();
     expect(a.readable).toEqual([["r1", 1]]);
   });
 
-  it("is not let through by a leader that is one no more", () => {
+  it("is not served by a deposed leader", () => {
     const cluster = new Cluster(["a", "b", "c"]);
     cluster.elect("a");
-    cluster.cutOff.add("a");
+    cluster.isolated.add("a");
     cluster.elect("b");
     cluster.propose("b", "new");
     cluster.deliver();
     expect(cluster.leaders).toEqual(["a", "b"]);
-    cluster.cutOff.clear();
+    cluster.isolated.clear();
     cluster.act("a", ({ raft }) => raft.read("stale", cluster.nowMs));
     cluster.deliver();
     expect(cluster.of("a").readable).toEqual([]);
     expect(cluster.of("a").raft.read("refused", cluster.nowMs)).toBe(false);
   });
 
-  it("waits for an entry of the leader's own term: others may have settled more than it knows", () => {
+  it("waits until the leader has committed an entry of its own term", () => {
     const cluster = new Cluster(["a", "b", "c"]);
     cluster.elect("a");
     cluster.propose("a", "x");
     cluster.deliver();
     expect([cluster.of("a").raft.state.commit, cluster.of("b").raft.state.commit]).toEqual([2, 1]);
-    // b is elected, and knows of 1 only. Its own entry gets lost.
+    // Elect b, whose commit index is still 1, and drop its no-op entry.
     cluster.nowMs += LONG_MS;
     cluster.act("b", ({ raft }) => raft.tick(cluster.nowMs));
     for (;;) {
@@ -52,13 +50,13 @@ describe("a read", () => {
     expect([b.raft.role, b.raft.state.commit]).toEqual(["leader", 1]);
     b.raft.read("r", cluster.nowMs);
     for (const from of ["a", "c"])
-      b.raft.receive(from, agreement(2, { round: 99, agreed: false }), cluster.nowMs);
+      b.raft.receive(from, appendResponse(2, { round: 99, agreed: false }), cluster.nowMs);
     expect(b.readable).toEqual([]);
-    cluster.pass(4 * HEARTBEAT_MS, ["b"]);
+    cluster.advance(4 * HEARTBEAT_MS, ["b"]);
     expect(b.readable).toEqual([["r", 3]]);
   });
 
-  it("shares its round with those that came during the one before", () => {
+  it("shares the next round with other reads that arrive during the current one", () => {
     const cluster = new Cluster(["a", "b", "c"]);
     cluster.elect("a");
     cluster.network = [];

@@ -1,14 +1,11 @@
-/**
- * Goal: a request that comes several times happens once, one that was given up never late, and it is known
- * which were ever sent.
- */
+/** Tests request deduplication, forwarding to the leader, and quorum calculation. */
 import { describe, expect, it } from "vitest";
 
 import { RaftOutbox } from "../../../../apps/glomers/raft/outbox.ts";
 import { reachedByMajority } from "../../../../apps/glomers/raft/progress.ts";
 import { RaftSessions } from "../../../../apps/glomers/raft/sessions.ts";
 
-describe("a session", () => {
+describe("RaftSessions", () => {
   it("admits each request once, in any order", () => {
     const sessions = new RaftSessions();
     const admitted = [2, 1, 2, 3, 1].map((number) => sessions.admit(["n1", 1, number, 1]));
@@ -16,7 +13,7 @@ describe("a session", () => {
     expect(sessions.admit(["n2", 1, 1, 1])).toBe(true);
   });
 
-  it("never admits what was given up, though it never happened", () => {
+  it("rejects an abandoned request even if it was never applied", () => {
     const sessions = new RaftSessions();
     sessions.admit(["n1", 1, 3, 3]);
     expect(sessions.admit(["n1", 1, 2, 1])).toBe(false);
@@ -24,7 +21,7 @@ describe("a session", () => {
     expect(sessions.admit(["n1", 1, 2, 1])).toBe(false);
   });
 
-  it("ends with the life of its node", () => {
+  it("rejects requests from a node's earlier generation", () => {
     const sessions = new RaftSessions();
     sessions.admit(["n1", 1, 7, 7]);
     expect(sessions.admit(["n1", 2, 1, 1])).toBe(true);
@@ -32,49 +29,49 @@ describe("a session", () => {
     expect(sessions.admit(["n1", 2, 1, 1])).toBe(false);
   });
 
-  it("keeps only what may come again, also through a snapshot", () => {
+  it("discards finished requests and round-trips through a snapshot", () => {
     const sessions = new RaftSessions();
     for (let number = 1; number <= 1000; number++)
       sessions.admit(["n1", 1, number, Math.max(1, number - 2)]);
     const json = sessions.toJson();
     expect(json).toEqual([["n1", 1, 998, [998, 999, 1000]]]);
-    const others = new RaftSessions();
-    others.admit(["n9", 1, 1, 1]);
-    others.become(json);
-    expect(others.toJson()).toEqual(json);
-    expect(others.admit(["n1", 1, 999, 998])).toBe(false);
-    expect(others.admit(["n1", 1, 1001, 998])).toBe(true);
+    const restored = new RaftSessions();
+    restored.admit(["n9", 1, 1, 1]);
+    restored.restore(json);
+    expect(restored.toJson()).toEqual(json);
+    expect(restored.admit(["n1", 1, 999, 998])).toBe(false);
+    expect(restored.admit(["n1", 1, 1001, 998])).toBe(true);
     expect(sessions.toJson()).toEqual(json);
   });
 });
 
-describe("an outbox", () => {
-  const lead = { who: "a", term: 1 };
+describe("RaftOutbox", () => {
+  const leader = { id: "a", term: 1 };
 
-  it("sends each request once to a leader, and again when nothing came of it", () => {
+  it("sends each request once and retransmits it after the timeout", () => {
     const outbox = new RaftOutbox<string>();
     outbox.add("x");
-    expect(outbox.due(lead, 100, 0)).toEqual([[1, "x"]]);
+    expect(outbox.due(leader, 100, 0)).toEqual([[1, "x"]]);
     outbox.add("y");
-    expect(outbox.due(lead, 100, 50)).toEqual([[2, "y"]]);
-    expect(outbox.due(lead, 100, 99)).toEqual([]);
-    expect(outbox.due(lead, 100, 100)).toEqual([[1, "x"]]);
-    expect(outbox.due(lead, Infinity, 9999)).toEqual([]);
+    expect(outbox.due(leader, 100, 50)).toEqual([[2, "y"]]);
+    expect(outbox.due(leader, 100, 99)).toEqual([]);
+    expect(outbox.due(leader, 100, 100)).toEqual([[1, "x"]]);
+    expect(outbox.due(leader, Infinity, 9999)).toEqual([]);
   });
 
-  it("sends all to another leader, and to one that is elected again", () => {
+  it("resends all requests when the leader or term changes", () => {
     const outbox = new RaftOutbox<string>();
     outbox.add("x");
-    outbox.due(lead, 100, 0);
-    expect(outbox.due({ who: "b", term: 2 }, 100, 1)).toEqual([[1, "x"]]);
-    expect(outbox.due({ who: "b", term: 3 }, 100, 2)).toEqual([[1, "x"]]);
+    outbox.due(leader, 100, 0);
+    expect(outbox.due({ id: "b", term: 2 }, 100, 1)).toEqual([[1, "x"]]);
+    expect(outbox.due({ id: "b", term: 3 }, 100, 2)).toEqual([[1, "x"]]);
   });
 
-  it("knows which are open and which were sent", () => {
+  it("tracks the first pending request and whether each was sent", () => {
     const outbox = new RaftOutbox<string>();
     expect(outbox.firstOpen).toBe(1);
     outbox.add("x");
-    outbox.due(lead, 100, 0);
+    outbox.due(leader, 100, 0);
     outbox.add("y");
     outbox.add("z");
     expect(outbox.take(2)).toEqual({ value: "y", wasSent: false });
@@ -87,14 +84,14 @@ describe("an outbox", () => {
   });
 });
 
-describe("a majority", () => {
+describe("reachedByMajority", () => {
   it.each([
     [[7], 7],
     [[7, 3], 3],
     [[7, 3, 5], 5],
     [[1, 2, 3, 4], 2],
     [[9, 0, 0, 4, 4], 4],
-  ])("of %j has reached %d", (values, reached) => {
+  ])("for %j returns %d", (values, reached) => {
     expect(reachedByMajority(values)).toBe(reached);
   });
 });

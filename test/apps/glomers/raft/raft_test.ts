@@ -1,16 +1,14 @@
-/**
- * Goal: a leader settles what a majority has written down, and a follower has what its leader has.
- */
+/** Tests Raft log replication and commit rules. */
 import { describe, expect, it } from "vitest";
 
-import { UNSETTLED_MAX } from "../../../../apps/glomers/raft/raft.ts";
+import { UNCOMMITTED_MAX } from "../../../../apps/glomers/raft/raft.ts";
 import {
-  agreement,
+  appendResponse,
   append,
   Cluster,
   entries,
   HEARTBEAT_MS,
-  leadIn,
+  makeLeader,
   LONG_MS,
   Member,
   vote,
@@ -19,7 +17,7 @@ import {
 const FIVE = ["a", "b", "c", "d", "e"];
 
 describe("a leader", () => {
-  it("settles what a majority has, and tells with the next message", () => {
+  it("commits entries stored by a majority and sends the commit index in the next message", () => {
     const cluster = new Cluster(["a", "b", "c"]);
     cluster.elect("a");
     cluster.propose("a", "x", "y");
@@ -27,31 +25,31 @@ describe("a leader", () => {
     cluster.deliver();
     expect(cluster.of("a").applied).toEqual(["x", "y"]);
     expect(cluster.of("b").applied).toEqual([]);
-    cluster.act("a", ({ raft }) => raft.inform("b", cluster.nowMs));
+    cluster.act("a", ({ raft }) => raft.notifyCommit("b", cluster.nowMs));
     cluster.deliver();
     expect(cluster.of("b").applied).toEqual(["x", "y"]);
-    cluster.pass(2 * HEARTBEAT_MS, ["a"]);
+    cluster.advance(2 * HEARTBEAT_MS, ["a"]);
     expect(cluster.of("c").applied).toEqual(["x", "y"]);
   });
 
-  it("settles nothing without one, gives up, and its entries give way", () => {
+  it("steps down without a majority, and its uncommitted entries are overwritten", () => {
     const cluster = new Cluster(["a", "b", "c"]);
     cluster.elect("a");
-    cluster.cutOff.add("a");
+    cluster.isolated.add("a");
     cluster.propose("a", "lost");
-    cluster.pass(LONG_MS, ["a"]);
+    cluster.advance(LONG_MS, ["a"]);
     expect(cluster.of("a").applied).toEqual([]);
     expect(cluster.leaders).toEqual([]);
     expect(cluster.of("a").raft.propose(["refused"], cluster.nowMs)).toBe(false);
     cluster.elect("b");
     cluster.propose("b", "kept");
     cluster.deliver();
-    cluster.cutOff.clear();
-    cluster.pass(4 * HEARTBEAT_MS, ["b"]);
+    cluster.isolated.clear();
+    cluster.advance(4 * HEARTBEAT_MS, ["b"]);
     for (const id of cluster.ids) expect(cluster.of(id).applied).toEqual(["kept"]);
   });
 
-  it("is the only member that counts of a cluster of one", () => {
+  it("commits immediately in a single-node cluster", () => {
     const member = new Member("a", { ids: ["a"] });
     member.raft.tick(LONG_MS);
     expect(member.raft.propose(["x"], LONG_MS)).toBe(true);
@@ -60,7 +58,7 @@ describe("a leader", () => {
     expect(member.readable).toEqual([["r", 2]]);
   });
 
-  it("sends what was lost again, and one batch at a time", () => {
+  it("keeps one batch in flight per follower and retransmits lost batches", () => {
     const cluster = new Cluster(["a", "b", "c"]);
     cluster.elect("a");
     cluster.network = [];
@@ -70,32 +68,34 @@ describe("a leader", () => {
     );
     expect(batches).toEqual([1, 1]);
     cluster.network = [];
-    cluster.pass(4 * HEARTBEAT_MS, ["a"]);
+    cluster.advance(4 * HEARTBEAT_MS, ["a"]);
     expect(cluster.of("b").terms).toEqual([1, 1, 1, 1]);
     expect(cluster.of("a").applied).toEqual([1, 2, 3]);
   });
 
-  it("sends somebody who is silent no entries, until it is heard", () => {
+  it("sends only heartbeats to an unresponsive follower until it responds", () => {
     const cluster = new Cluster(["a", "b", "c"]);
     cluster.elect("a");
-    cluster.cutOff.add("c");
-    cluster.pass(LONG_MS, ["a"]);
+    cluster.isolated.add("c");
+    cluster.advance(LONG_MS, ["a"]);
     cluster.propose("a", "x");
     const toC = cluster.network.filter(({ to }) => to === "c").map(({ message }) => message);
     expect(toC).toMatchObject([{ type: "raft_append", entries: [] }]);
-    cluster.cutOff.clear();
-    cluster.pass(2 * HEARTBEAT_MS, ["a"]);
+    cluster.isolated.clear();
+    cluster.advance(2 * HEARTBEAT_MS, ["a"]);
     expect(cluster.of("c").terms).toEqual([1, 1]);
   });
 
-  it("does not settle an entry of an earlier term by counting (figure 8)", () => {
-    // It has led in term 2 and written "2.1", which only b got then; c led in term 3. Now it leads again.
+  it("does not commit an entry from an earlier term by counting replicas (figure 8)", () => {
+    // The member has the uncommitted entry "2.1" from term 2. Another member led term 3, and this
+    // one now leads term 4.
     const member = new Member("a", { ids: FIVE });
-    member.hear("e", append(2, { entries: entries(1, 2) }));
-    leadIn(member, 4);
+    member.receive("e", append(2, { entries: entries(1, 2) }));
+    makeLeader(member, 4);
     const agreeUpTo = (from: string, index: number): void =>
-      member.raft.receive(from, agreement(4, { index }), LONG_MS);
-    // A majority has it, but not yet the first of term 4: e may be elected with its log of term 3.
+      member.raft.receive(from, appendResponse(4, { index }), LONG_MS);
+    // A majority has "2.1" but no entry of term 4, so a member with a term 3 log could still be
+    // elected.
     agreeUpTo("b", 2);
     agreeUpTo("c", 2);
     agreeUpTo("d", 2);
@@ -106,79 +106,79 @@ describe("a leader", () => {
     expect([member.raft.state.commit, member.applied]).toEqual([3, ["1.0", "2.1"]]);
   });
 
-  it("does not count answers of another term, or of strangers", () => {
+  it("ignores responses from other terms and from non-members", () => {
     const member = new Member("a");
-    leadIn(member, 2);
-    member.raft.receive("b", agreement(1, { index: 1 }), LONG_MS);
-    member.raft.receive("x", agreement(2, { index: 1 }), LONG_MS);
+    makeLeader(member, 2);
+    member.raft.receive("b", appendResponse(1, { index: 1 }), LONG_MS);
+    member.raft.receive("x", appendResponse(2, { index: 1 }), LONG_MS);
     expect(member.raft.state.commit).toBe(0);
-    member.raft.receive("b", agreement(2, { index: 1 }), LONG_MS);
+    member.raft.receive("b", appendResponse(2, { index: 1 }), LONG_MS);
     expect(member.raft.state.commit).toBe(1);
   });
 
-  it("takes no more than can be settled", () => {
+  it("rejects proposals when too many entries are uncommitted", () => {
     const member = new Member("a");
-    leadIn(member, 1);
-    const many = Array.from({ length: UNSETTLED_MAX - 1 }, (_, i) => i);
+    makeLeader(member, 1);
+    const many = Array.from({ length: UNCOMMITTED_MAX - 1 }, (_, i) => i);
     expect(member.raft.propose(many, LONG_MS)).toBe(true);
     expect(member.raft.propose([1], LONG_MS)).toBe(false);
-    expect(member.raft.state.log.size).toBe(UNSETTLED_MAX);
+    expect(member.raft.state.log.size).toBe(UNCOMMITTED_MAX);
   });
 });
 
 describe("a follower", () => {
-  it("takes entries only after one that agrees, and says where to look", () => {
+  it("rejects entries whose predecessor does not match and suggests an index to retry from", () => {
     const member = new Member("a");
     const far = append(1, { prevIndex: 3, prevTerm: 1, entries: entries(1) });
-    expect(member.hear("b", far)).toMatchObject({ agreed: false, index: 0 });
-    member.hear("b", append(1, { entries: entries(1, 1, 1), commit: 1 }));
-    expect(member.hear("b", far)).toMatchObject({ agreed: true, index: 4 });
+    expect(member.receive("b", far)).toMatchObject({ agreed: false, index: 0 });
+    member.receive("b", append(1, { entries: entries(1, 1, 1), commit: 1 }));
+    expect(member.receive("b", far)).toMatchObject({ agreed: true, index: 4 });
     const other = append(2, { prevIndex: 2, prevTerm: 2, entries: entries(2) });
-    expect(member.hear("c", other)).toMatchObject({ agreed: false, index: 1 });
+    expect(member.receive("c", other)).toMatchObject({ agreed: false, index: 1 });
     expect(member.terms).toEqual([1, 1, 1, 1]);
   });
 
-  it("gives up what conflicts and all after it, and nothing else", () => {
+  it("truncates its log only from the first conflicting entry", () => {
     const member = new Member("a");
-    member.hear("b", append(1, { entries: entries(1, 1, 1) }));
-    // A late message says less than is there.
-    member.hear("b", append(1, { entries: entries(1) }));
+    member.receive("b", append(1, { entries: entries(1, 1, 1) }));
+    // A delayed, shorter append must not truncate the log.
+    member.receive("b", append(1, { entries: entries(1) }));
     expect(member.terms).toEqual([1, 1, 1]);
-    member.hear("c", append(2, { prevIndex: 1, prevTerm: 1, entries: entries(2) }));
+    member.receive("c", append(2, { prevIndex: 1, prevTerm: 1, entries: entries(2) }));
     expect(member.terms).toEqual([1, 2]);
-    expect(member.reborn().terms).toEqual([1, 2]);
+    expect(member.restart().terms).toEqual([1, 2]);
   });
 
-  it("settles no more than it has from this leader", () => {
+  it("commits only entries known to match the current leader's log", () => {
     const member = new Member("a");
-    member.hear("b", append(1, { entries: entries(1, 1, 1) }));
-    // c may have others there.
-    member.hear("c", append(2, { prevIndex: 1, prevTerm: 1, commit: 3 }));
+    member.receive("b", append(1, { entries: entries(1, 1, 1) }));
+    // Leader c may have different entries at indexes 2 and 3.
+    member.receive("c", append(2, { prevIndex: 1, prevTerm: 1, commit: 3 }));
     expect(member.applied).toEqual(["1.0"]);
-    expect(() => member.hear("d", append(3, { entries: entries(3), commit: 1 }))).toThrow(
-      "entry 1 is settled and must not be replaced",
+    expect(() => member.receive("d", append(3, { entries: entries(3), commit: 1 }))).toThrow(
+      "cannot replace entry 1: already committed",
     );
   });
 
-  it("does not hear a leader of an earlier term", () => {
+  it("rejects messages from a leader of an earlier term", () => {
     const member = new Member("a");
-    member.hear("b", vote(3));
+    member.receive("b", vote(3));
     const late = append(2, { entries: entries(2) });
-    expect(member.hear("c", late)).toMatchObject({ term: 3, agreed: false });
+    expect(member.receive("c", late)).toMatchObject({ term: 3, agreed: false });
     expect(member.terms).toEqual([]);
     const snapshot = { index: 3, term: 1, state: [] };
     const install = { type: "raft_install", term: 2, round: 1, snapshot } as const;
-    expect(member.hear("c", install)).toMatchObject({ term: 3, agreed: false });
+    expect(member.receive("c", install)).toMatchObject({ term: 3, agreed: false });
     expect(member.raft.state.snapshot).toBeUndefined();
   });
 
-  it("has its log in the next life", () => {
+  it("restores its log after a restart", () => {
     const member = new Member("a");
-    member.hear("b", append(1, { entries: entries(1, 1) }));
-    member.hear("b", append(1, { prevIndex: 2, prevTerm: 1, entries: entries(1), commit: 3 }));
-    const next = member.reborn();
+    member.receive("b", append(1, { entries: entries(1, 1) }));
+    member.receive("b", append(1, { prevIndex: 2, prevTerm: 1, entries: entries(1), commit: 3 }));
+    const next = member.restart();
     expect([next.terms, next.raft.term, next.applied]).toEqual([[1, 1, 1], 1, []]);
-    next.hear("b", append(1, { prevIndex: 3, prevTerm: 1, commit: 3 }));
+    next.receive("b", append(1, { prevIndex: 3, prevTerm: 1, commit: 3 }));
     expect(next.applied).toEqual(["1.0", "1.1", "1.0"]);
   });
 });

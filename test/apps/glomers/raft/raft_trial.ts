@@ -1,18 +1,21 @@
 /**
- * Services on Raft among clients, in virtual time.
+ * Helpers for running workloads against Raft services in virtual time.
  *
  * @module
  */
 import { isList } from "../../../../coordinator/workbench/checkers/json_values.ts";
 import { NS_PER_MS } from "../../../../coordinator/workbench/clock/clock.ts";
-import type { Script } from "../../../../coordinator/workbench/run/conduct.ts";
+import type { Script } from "../../../../coordinator/workbench/run/execute.ts";
 import type { FaultEvent } from "../../../../coordinator/workbench/network/fault_schedule.ts";
 import { badLinks, DEFAULT_PLAN, type TestPlan } from "../../../../coordinator/workbench/plan.ts";
-import { type Tested, testInVirtualTime } from "../../../../coordinator/workbench/run/run_test.ts";
+import {
+  type TestResult,
+  testInVirtualTime,
+} from "../../../../coordinator/workbench/run/run_test.ts";
 import type { NodeProgram } from "../../../../robots/node/node.ts";
 
-/** All that a network and a nemesis may do. */
-export const EVERYTHING: Partial<TestPlan> = {
+/** Enables every network and nemesis fault. */
+export const ALL_FAULTS: Partial<TestPlan> = {
   faults: badLinks(0.05, 0.05),
   latency: { meanMs: 10, distribution: "exponential" },
   nemesis: { faults: ["partition", "one-way", "kill", "pause"], intervalMs: 500 },
@@ -22,12 +25,12 @@ export function nodes(count: number): string[] {
   return Array.from({ length: count }, (_, n) => `n${n}`);
 }
 
-/** A short strict test. Logs are cut off soon, so that snapshots are part of it. */
+/** Runs a short strict test with a small log limit, so that snapshots are exercised. */
 export function trial(
   program: NodeProgram,
   plan: Partial<TestPlan>,
   script?: Script,
-): Promise<Tested> {
+): Promise<TestResult> {
   const names = plan.nodes ?? nodes(3);
   return testInVirtualTime({
     program,
@@ -46,39 +49,48 @@ export function trial(
   });
 }
 
-export function strike(atMs: number, f: FaultEvent["f"], struck: readonly string[]): FaultEvent {
-  return { atNs: atMs * NS_PER_MS, f, what: `${f} ${struck.join(", ")}`, nodes: struck };
+export function faultEvent(
+  atMs: number,
+  f: FaultEvent["f"],
+  targets: readonly string[],
+): FaultEvent {
+  return { atNs: atMs * NS_PER_MS, f, what: `${f} ${targets.join(", ")}`, nodes: targets };
 }
 
-/** Cuts these off from all others, in both directions. */
-export function cut(atMs: number, all: readonly string[], away: readonly string[]): FaultEvent {
+/** Returns a fault event that partitions `away` from the other nodes in both directions. */
+export function partitionEvent(
+  atMs: number,
+  all: readonly string[],
+  away: readonly string[],
+): FaultEvent {
   const cuts = all.flatMap((a) =>
     all.filter((b) => away.includes(a) !== away.includes(b)).map((b) => [a, b] as const),
   );
-  return { atNs: atMs * NS_PER_MS, f: "cut", what: `cut off ${away.join(", ")}`, cuts };
+  return { atNs: atMs * NS_PER_MS, f: "cut", what: `partition ${away.join(", ")}`, cuts };
 }
 
-/** Not answers about the service, but about what was asked of it. */
-const ANSWERS: readonly unknown[] = ["key-does-not-exist", "precondition-failed"];
+/** Application-level errors, which still show that the service is available. */
+const APPLICATION_ERRORS: readonly unknown[] = ["key-does-not-exist", "precondition-failed"];
 
-/** Of the operations that began then: which share was answered, and how many there were. */
-export function answered(
-  { outcome }: Tested,
+/** Counts the operations invoked in a time window and the fraction that were served. */
+export function availabilityIn(
+  { outcome }: TestResult,
   fromMs: number,
   toMs: number,
 ): { readonly share: number; readonly count: number } {
-  const begun = new Map<number, number>();
-  let [count, good] = [0, 0];
+  const startedMs = new Map<number, number>();
+  let [count, served] = [0, 0];
   for (const { process: id, type, timeNs = 0, error } of outcome.record.history) {
     if (type === "invoke") {
-      begun.set(id, timeNs / NS_PER_MS);
+      startedMs.set(id, timeNs / NS_PER_MS);
       continue;
     }
-    const atMs = begun.get(id)!;
+    const atMs = startedMs.get(id)!;
     if (atMs < fromMs || atMs >= toMs) continue;
     count += 1;
-    const isAnswer = type === "fail" && isList(error) && ANSWERS.includes(error[0]);
-    if (type === "ok" || isAnswer) good += 1;
+    const isApplicationError =
+      type === "fail" && isList(error) && APPLICATION_ERRORS.includes(error[0]);
+    if (type === "ok" || isApplicationError) served += 1;
   }
-  return { share: good / count, count };
+  return { share: served / count, count };
 }

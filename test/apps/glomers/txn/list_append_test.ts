@@ -1,15 +1,13 @@
-/**
- * Goal: transactions on lists are strict serializable whatever happens to nodes and network.
- */
+/** Tests that list-append transactions are strict serializable under node and network faults. */
 import { describe, expect, it } from "vitest";
 
-import type { Judgement } from "../../../../coordinator/workbench/checkers/history.ts";
+import type { CheckMode } from "../../../../coordinator/workbench/checkers/history.ts";
 import txnListAppend, { Lists } from "../../../../apps/glomers/txn/list_append.ts";
 import { readyNode } from "../../../robots/node/fixture.ts";
-import { answered, EVERYTHING, nodes, trial } from "../raft/raft_trial.ts";
+import { availabilityIn, ALL_FAULTS, nodes, trial } from "../raft/raft_trial.ts";
 
-describe("lists", () => {
-  it("are changed by a transaction as a whole, which sees itself", () => {
+describe("Lists", () => {
+  it("applies a transaction whose reads observe its own appends", () => {
     const lists = new Lists();
     const first = lists.apply([
       ["r", 1, null],
@@ -28,12 +26,12 @@ describe("lists", () => {
         ["append", 2, 7],
       ],
     });
-    // What was answered does not grow with the list.
+    // A later append must not mutate the earlier response.
     lists.apply([["append", 1, 8]]);
     expect(first.txn).toMatchObject([{}, {}, {}, ["r", 1, [5, 6]], {}]);
   });
 
-  it("come whole out of a snapshot, which does not change any more", () => {
+  it("restores from a snapshot that is unaffected by later appends", () => {
     const [lists, others] = [new Lists(), new Lists()];
     lists.apply([["append", 1, 5]]);
     const state = lists.snapshot();
@@ -49,27 +47,30 @@ describe("lists", () => {
 });
 
 describe("txn-list-append on Raft", () => {
-  it.each([undefined, 1, [1], [["r", 1]], [["w", 1, 1]], [null]])("refuses %j", (txn) => {
-    const node = readyNode(txnListAppend);
-    node.hear({ type: "txn", msg_id: 7, txn });
-    expect(node.bodies()).toMatchObject([{ type: "error", code: 12 }]);
-  });
+  it.each([undefined, 1, [1], [["r", 1]], [["w", 1, 1]], [null]])(
+    "rejects the malformed transaction %j",
+    (txn) => {
+      const node = readyNode(txnListAppend);
+      node.receive({ type: "txn", msg_id: 7, txn });
+      expect(node.bodies()).toMatchObject([{ type: "error", code: 12 }]);
+    },
+  );
 
-  it.each<Judgement>(["compat", "strict"])(
-    "is strict serializable whatever happens, judged %s",
+  it.each<CheckMode>(["compat", "strict"])(
+    "is strict serializable under all faults in %s mode",
     async (judgement) => {
       for (let n = 1; n <= 10; n++) {
         const seed = `${judgement} ${n}`;
-        const plan = { ...EVERYTHING, workload: "txn-list-append" as const, judgement, seed };
+        const plan = { ...ALL_FAULTS, workload: "txn-list-append" as const, judgement, seed };
         const tested = await trial(txnListAppend, { ...plan, nodes: nodes(n % 2 === 0 ? 3 : 5) });
-        const { complaints, valid } = tested.outcome;
-        expect({ seed, complaints, valid }).toEqual({ seed, complaints: [], valid: true });
+        const { problems, valid } = tested.outcome;
+        expect({ seed, problems, valid }).toEqual({ seed, problems: [], valid: true });
       }
     },
   );
 
-  it("answers everything when nothing happens", async () => {
+  it("completes every operation when there are no faults", async () => {
     const tested = await trial(txnListAppend, { workload: "txn-list-append" });
-    expect(answered(tested, 0, 5000).share).toBe(1);
+    expect(availabilityIn(tested, 0, 5000).share).toBe(1);
   });
 });

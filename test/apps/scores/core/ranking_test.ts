@@ -1,6 +1,4 @@
-/**
- * Goal: ranks are those of a sorted list, however many players come, go and change.
- */
+/** Tests player ordering and nanosecond timestamps. */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
@@ -21,7 +19,7 @@ const player = fc.record({
   by: fc.constant(""),
 });
 
-test("ties have one order", () => {
+test("breaks ties the same way regardless of insertion order", () => {
   fc.assert(
     fc.property(fc.array(player, { maxLength: 60 }), fc.boolean(), (players, isWeighed) => {
       const weigh = isWeighed ? ({ score }: Player): number => -score : undefined;
@@ -36,7 +34,7 @@ test("ties have one order", () => {
   );
 });
 
-test("no digit of a time is lost", () => {
+test("round-trips nanosecond timestamps without losing precision", () => {
   const nanoseconds = fc.bigInt({ min: 0n, max: 2n ** 63n - 1n });
   fc.assert(
     fc.property(nanoseconds, (time) => {
@@ -49,6 +47,6 @@ test.each([
   ["5000000", 6, "6000000"],
   ["5000000", 5, "5000001"],
   ["5999999", 2, "6000000"],
-])("after %s and at %d ms comes %s", (before, nowMs, after) => {
+])("timeAfter(%s ns) at %d ms returns %s ns", (before, nowMs, after) => {
   expect(digitsOf(timeAfter(timeOf(before), nowMs))).toBe(after);
 });

@@ -1,5 +1,6 @@
 /**
- * Goal: insults are found however they are written, and innocent words of many languages pass.
+ * Tests that the moderator detects obfuscated profanity and accepts harmless text in many
+ * languages.
  */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
@@ -10,32 +11,32 @@ import { TEXT_BYTES_MAX } from "../../../../../apps/chat/core/text_rules.ts";
 
 const moderator = new Moderator();
 
-/** What is said in place of the text, or why nothing is. */
-function outcomeOf(text: string, by = moderator): string {
-  const judgement = by.judge(text);
-  if (judgement.kind === "pass") return text;
-  return judgement.kind === "censored" ? judgement.text : judgement.reason;
+/** Returns the text after censoring, or the reason it was rejected. */
+function outcomeOf(text: string, checker = moderator): string {
+  const verdict = checker.check(text);
+  if (verdict.kind === "pass") return text;
+  return verdict.kind === "censored" ? verdict.text : verdict.reason;
 }
 
-describe("an insult", () => {
+describe("Moderator with profanity", () => {
   it.each([
-    // As it is, and within words.
+    // Plain spelling, alone and inside other words.
     ["oh shit", "oh ****"],
     ["what a motherfucker", "what a mother****er"],
     ["such bullshit", "such ********"],
     ["You ASSHOLE!", "You *******!"],
     ["don't be a dick", "don't be a ****"],
-    // Repeats.
+    // Repeated letters.
     ["fuuuuuck", "********"],
     ["shiiiiit", "********"],
     ["biiitchhhh", "**********"],
-    // Digits and signs for letters.
+    // Digits and symbols substituted for letters.
     ["sh1t", "****"],
     ["$h!t happens", "**** happens"],
     ["b1tch", "*****"],
     ["a55hole", "*******"],
     ["f*ck", "****"],
-    // Spacing.
+    // Separators between letters.
     ["s h i t", "*******"],
     ["s.h.i.t", "*******"],
     ["that is s - h - i - t, man", "that is *************, man"],
@@ -43,7 +44,7 @@ describe("an insult", () => {
     ["f u c k", "*******"],
     ["s h 1 t", "*******"],
     ["fu ck you", "***** you"],
-    // Width, fonts and frames.
+    // Full-width, stylized and enclosed letters.
     ["ｓｈｉｔ", "****"],
     ["𝓼𝓱𝓲𝓽", "****"],
     ["ꜱʜɪᴛ", "****"],
@@ -55,21 +56,21 @@ describe("an insult", () => {
     ["s\u0336h\u0336i\u0336t\u0336", "*******\u0336"],
     ["s\u200bh\u200bi\u200bt", "*******"],
     ["sh\u00adit", "*****"],
-    // Letters of other scripts.
+    // Homoglyphs from other scripts.
     ["ѕһіt", "****"],
     ["fυсk", "****"],
     ["ВІТСН", "*****"],
-  ])("%s is censored", (text, censored) => {
+  ])("censors %s", (text, censored) => {
     expect(outcomeOf(text)).toBe(censored);
   });
 
-  it.each(["nigger", "N1GG3R", "n i g g e r", "ching chong"])("%s is rejected", (text) => {
-    const reason = `cannot say this because a message must not have ${JSON.stringify(text)}`;
-    expect(moderator.judge(`you ${text}`)).toEqual({ kind: "rejected", reason });
+  it.each(["nigger", "N1GG3R", "n i g g e r", "ching chong"])("rejects the slur %s", (text) => {
+    const reason = `message must not contain ${JSON.stringify(text)}`;
+    expect(moderator.check(`you ${text}`)).toEqual({ kind: "rejected", reason });
   });
 });
 
-describe("an innocent text", () => {
+describe("Moderator with harmless text", () => {
   it.each([
     // Places and names.
     "Scunthorpe, Penistone, Lightwater and Clitheroe",
@@ -130,15 +131,15 @@ describe("an innocent text", () => {
     "안녕하세요",
     "नमस्ते",
     "👩🏽‍🚀 🇩🇪🇫🇷 ❤️",
-  ])("%s passes", (text) => {
+  ])("accepts %s", (text) => {
     expect(outcomeOf(text)).toBe(text);
   });
 });
 
-describe("an own list", () => {
-  const own = new Moderator(
+describe("Moderator with a custom word list", () => {
+  const custom = new Moderator(
     readWords(`
-      # Of a school
+      # Example list for a school
       censor h3ck
       censor god*
       reject free  money
@@ -152,21 +153,21 @@ describe("an own list", () => {
     ["what the h3ck", "what the ****"],
     ["heckler", "heckler"],
     ["goood goddess, good", "***** *******, good"],
-    ["FREE: MONEY", 'cannot say this because a message must not have "FREE: MONEY"'],
-    ["buy bitcoin now", 'cannot say this because a message must not have "bitcoin"'],
+    ["FREE: MONEY", 'message must not contain "FREE: MONEY"'],
+    ["buy bitcoin now", 'message must not contain "bitcoin"'],
     ["the penis of a shithead", "the penis of a ********"],
     ["shit happens", "shit happens"],
-  ])("makes of %j %j", (text, outcome) => {
-    expect(outcomeOf(text, own)).toBe(outcome);
+  ])("turns %j into %j", (text, outcome) => {
+    expect(outcomeOf(text, custom)).toBe(outcome);
   });
 
-  it("has the last word about what else is innocent", () => {
+  it("lets custom rules override the default allowlist", () => {
     expect(outcomeOf("kung fu", new Moderator(readWords("censor fu")))).toBe("kung **");
   });
 
-  it.each(["forbid heck", "censor", "reject **"])("cannot have the line %j", (line) => {
+  it.each(["forbid heck", "censor", "reject **"])("rejects the malformed line %j", (line) => {
     expect(() => readWords(`\n${line}`)).toThrow(
-      `line 2 of a list of words must be censor, reject or allow and a word: got ${JSON.stringify(line)}`,
+      `word list line 2 must be censor, reject or allow followed by a word, got ${JSON.stringify(line)}`,
     );
   });
 });
@@ -186,17 +187,17 @@ const PIECES = [
   "\u200b",
 ];
 
-it("leaves nothing more to censor", () => {
+it("produces censored text that passes a second check", () => {
   fc.assert(
     fc.property(fc.array(fc.constantFrom(...PIECES), { maxLength: 30 }), (pieces) => {
-      const judgement = moderator.judge(pieces.join(""));
-      if (judgement.kind !== "censored") return;
-      expect(moderator.judge(judgement.text)).toEqual({ kind: "pass" });
+      const verdict = moderator.check(pieces.join(""));
+      if (verdict.kind !== "censored") return;
+      expect(moderator.check(verdict.text)).toEqual({ kind: "pass" });
     }),
   );
 });
 
-it("judges the longest texts, too", () => {
+it("checks messages of the maximum length", () => {
   for (const piece of [
     "x",
     "fuck",
@@ -210,11 +211,11 @@ it("judges the longest texts, too", () => {
   ]) {
     const text = piece.repeat(TEXT_BYTES_MAX / Buffer.byteLength(piece));
     const expected = /fuck|s h/.test(piece) ? "censored" : "pass";
-    expect(moderator.judge(text).kind).toBe(expected);
+    expect(moderator.check(text).kind).toBe(expected);
   }
 });
 
-it("does not look at what nobody may say", () => {
-  const reason = "cannot say this because a message must have at most 8192 bytes: got 1048576";
-  expect(moderator.judge("a b ".repeat(2 ** 18))).toEqual({ kind: "rejected", reason });
+it("rejects an oversized message without scanning it", () => {
+  const reason = "message must be at most 8192 bytes, got 1048576";
+  expect(moderator.check("a b ".repeat(2 ** 18))).toEqual({ kind: "rejected", reason });
 });

@@ -1,19 +1,25 @@
 /**
- * Goal: whoever reads the chain has the same logs; what was acknowledged is in it once, also when the
- * store's answers get lost; Kafka on lin-kv is right whatever happens between nodes, and when they die.
+ * Tests Kafka on lin-kv: readers derive identical logs, and acknowledged records appear exactly
+ * once despite lost responses and kills.
  */
 import { describe, expect, it } from "vitest";
 
 import { seededRandom } from "../../../../robots/engine/random.ts";
 import { Chain } from "../../../../apps/glomers/kafka/chain.ts";
-import { ChainKeeper, READ_AHEAD_MAX } from "../../../../apps/glomers/kafka/chain_keeper.ts";
+import { ChainReplica, READ_AHEAD_MAX } from "../../../../apps/glomers/kafka/chain_replica.ts";
 import type { KeyValue } from "../../../../robots/node/node.ts";
-import { BAD_LINKS, DEATHS, nodes, type Plan, trial } from "../../../workbench/parts/trial.ts";
+import {
+  BAD_LINKS,
+  KILLS_AND_PAUSES,
+  nodes,
+  type Plan,
+  trial,
+} from "../../../workbench/parts/trial.ts";
 import { turn } from "../../../robots/node/fixture.ts";
 import { runs } from "../../../support/runs.ts";
 
-describe("a chain", () => {
-  it("gives offsets without gaps, and commits what its records have made possible", () => {
+describe("Chain", () => {
+  it("assigns consecutive offsets and accepts only commits of existing offsets", () => {
     const chain = new Chain();
     const first = chain.apply({
       id: "1",
@@ -31,30 +37,30 @@ describe("a chain", () => {
   });
 });
 
-/** A store in which some requests are carried out and never answered, and some not even that. */
+/** Creates a store that drops some requests and some responses. */
 function unreliable(random: () => number): KeyValue {
   const values = new Map<unknown, unknown>();
   const loses = (): boolean => random() < 0.2;
   return {
     async read(key, otherwise) {
       await turn();
-      if (loses()) throw new Error("no answer");
+      if (loses()) throw new Error("no response");
       return values.get(key) ?? otherwise;
     },
     write: () => Promise.reject(new Error("not used")),
     async compareAndSet(key, _from, to) {
       await turn();
-      if (loses()) throw new Error("no answer");
+      if (loses()) throw new Error("no response");
       const isFree = !values.has(key);
       if (isFree) values.set(key, to);
-      if (loses()) throw new Error("no answer");
+      if (loses()) throw new Error("no response");
       return isFree;
     },
   };
 }
 
-function keeperOf(store: KeyValue, name: string): ChainKeeper {
-  return new ChainKeeper({
+function createReplica(store: KeyValue, name: string): ChainReplica {
+  return new ChainReplica({
     store,
     periodMs: 0,
     name,
@@ -65,42 +71,42 @@ function keeperOf(store: KeyValue, name: string): ChainKeeper {
   });
 }
 
-describe("keepers of a chain", () => {
-  it("write everything once, and agree, when answers of the store get lost", async () => {
+describe("ChainReplica", () => {
+  it("writes each record exactly once and converges when store responses are lost", async () => {
     for (let seed = 0; seed < runs(5, 20); seed++) {
       const store = unreliable(seededRandom(String(seed)));
-      const keepers = ["n0", "n1", "n2"].map((name) => keeperOf(store, name));
-      const told = await Promise.all(
+      const replicas = ["n0", "n1", "n2"].map((name) => createReplica(store, name));
+      const acknowledged = await Promise.all(
         Array.from({ length: 60 }, async (_, n) => {
           for (let wait = 0; wait < n; wait++) await turn();
-          return [await keepers[n % 3]!.send("k", n), n] as const;
+          return [await replicas[n % 3]!.send("k", n), n] as const;
         }),
       );
-      await Promise.all(keepers.map((keeper) => keeper.upToDate()));
-      const log = told.toSorted(([a], [b]) => a - b);
+      await Promise.all(replicas.map((replica) => replica.upToDate()));
+      const log = acknowledged.toSorted(([a], [b]) => a - b);
       expect(log.map(([offset]) => offset)).toEqual(Array.from({ length: 60 }, (_, n) => n));
-      for (const { chain } of keepers)
+      for (const { chain } of replicas)
         expect(chain.logs.poll(new Map([["k", 0]]))).toEqual({ k: log });
     }
   });
 
-  it("catch up with a long chain in few turns", async () => {
-    let [reads, atOnce, mostAtOnce] = [0, 0, 0];
+  it("reads ahead in parallel to catch up with a long chain", async () => {
+    let [reads, inFlight, inFlightMax] = [0, 0, 0];
     const store = unreliable(() => 1);
-    const writer = keeperOf(store, "n0");
+    const writer = createReplica(store, "n0");
     for (let n = 0; n < 500; n++) await writer.send("k", n);
-    const read: KeyValue["read"] = async (...asked) => {
+    const read: KeyValue["read"] = async (...args) => {
       reads += 1;
-      mostAtOnce = Math.max(mostAtOnce, ++atOnce);
-      const value = await store.read(...asked);
-      atOnce -= 1;
+      inFlightMax = Math.max(inFlightMax, ++inFlight);
+      const value = await store.read(...args);
+      inFlight -= 1;
       return value;
     };
-    const reader = keeperOf({ ...store, read }, "n1");
+    const reader = createReplica({ ...store, read }, "n1");
     await reader.upToDate();
     expect(reader.chain.length).toBe(500);
     expect(reads).toBeLessThan(600);
-    expect(mostAtOnce).toBe(READ_AHEAD_MAX);
+    expect(inFlightMax).toBe(READ_AHEAD_MAX);
     expect(await reader.commit({ k: 500 })).toBe(false);
     expect(await reader.commit({ k: 499 })).toBe(true);
     await writer.upToDate();
@@ -108,33 +114,33 @@ describe("keepers of a chain", () => {
   });
 });
 
-const SKIES: readonly (readonly [what: string, plan: Partial<Plan>])[] = [
-  ["in good weather", { rate: 500 }],
+const SCENARIOS: readonly (readonly [label: string, plan: Partial<Plan>])[] = [
+  ["without faults", { rate: 500 }],
   [
-    "in any weather",
+    "under network faults and pauses",
     { ...BAD_LINKS, nemesis: { faults: ["partition", "one-way", "pause"], intervalMs: 500 } },
   ],
-  ["when nodes are killed", { ...DEATHS, ...BAD_LINKS }],
+  ["when nodes are killed", { ...KILLS_AND_PAUSES, ...BAD_LINKS }],
 ];
 
 describe("Kafka on lin-kv", () => {
-  it.each(SKIES)("is right %s", async (_, plan) => {
+  it.each(SCENARIOS)("passes the kafka workload %s", async (_, plan) => {
     for (const judgement of ["compat", "strict"] as const)
       for (const seed of ["1", "2", "3", "4"]) {
         const given = { workload: "kafka", judgement, seed, ...plan } as const;
         const { outcome } = await trial("../../apps/glomers/kafka/lin_kv", given);
-        expect({ seed, complaints: outcome.complaints }).toEqual({ seed, complaints: [] });
+        expect({ seed, problems: outcome.problems }).toEqual({ seed, problems: [] });
         expect(outcome.valid).toBe(true);
       }
   });
 
-  it("puts what comes within a period into one block", async () => {
-    expect(await messagesAnOperation("0")).toBeGreaterThan(3);
-    expect(await messagesAnOperation("10")).toBeLessThan(1.5);
+  it("batches the requests of each period into one block", async () => {
+    expect(await messagesPerOperation("0")).toBeGreaterThan(3);
+    expect(await messagesPerOperation("10")).toBeLessThan(1.5);
   });
 });
 
-async function messagesAnOperation(periodMs: string): Promise<number> {
+async function messagesPerOperation(periodMs: string): Promise<number> {
   const { outcome } = await trial("../../apps/glomers/kafka/lin_kv", {
     workload: "kafka",
     nodes: nodes(2),

@@ -1,6 +1,4 @@
-/**
- * Goal: nodes that keep scores in memory can be restarted one after the other, and nothing is lost.
- */
+/** Tests startup, readiness and shutdown, including rolling restarts of in-memory nodes. */
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { setImmediate } from "node:timers/promises";
@@ -11,15 +9,15 @@ import { FaultyTransport } from "../../../robots/faults/faulty_transport.ts";
 import type { Transport } from "../../../robots/transport/transport.ts";
 import { eventually } from "../../support/eventually.ts";
 import { freePorts } from "../../support/free_ports.ts";
-import { ask, openCluster, openScores } from "../../support/scores_cluster.ts";
+import { send, openCluster, openScores } from "../../support/scores_cluster.ts";
 
 const PLAYERS = 5000;
 
 async function isOk(node: ScoresServer): Promise<boolean> {
-  return (await node.answer(new Request(new URL("health", node.url)))).status === 200;
+  return (await node.handle(new Request(new URL("health", node.url)))).status === 200;
 }
 
-test("a rolling restart that waits for /health loses no player", async () => {
+test("loses no players in a rolling restart that waits for /health", async () => {
   const ports = await freePorts(3);
   const open = (port: number): Promise<ScoresServer> => {
     const peers = ports.filter((other) => other !== port).map((other) => `127.0.0.1:${other}`);
@@ -29,7 +27,7 @@ test("a rolling restart that waits for /health loses no player", async () => {
   for (const node of nodes) await eventually(() => isOk(node));
   const players = Array.from({ length: PLAYERS }, (_, i) => [`p${i}`, { score: i, timestamp: 1 }]);
   const body = JSON.stringify(Object.fromEntries(players));
-  await ask(nodes[0]!, "POST /gossip", { body });
+  await send(nodes[0]!, "POST /gossip", { body });
   for (const [i, node] of nodes.entries()) {
     await node.close();
     nodes[i] = await open(ports[i]!);
@@ -39,21 +37,21 @@ test("a rolling restart that waits for /health loses no player", async () => {
   expect(length).toBe(PLAYERS);
 });
 
-test("a node that stops hands over what nobody else has, and takes no more", async () => {
+test("drains unreplicated writes and rejects new ones during shutdown", async () => {
   const [a, b] = (await openCluster(2)) as [ScoresServer, ScoresServer];
   await b.mesh.joined();
-  // What is sent now gets lost.
-  b.mesh.cutOff("everybody");
+  // Partition the node so that the next write is not replicated.
+  b.mesh.partition("all");
   b.mesh.set("x", 1);
   const closed = b.close();
-  expect(await ask(b, "POST /update?playerId=eve&score=1")).toMatchObject({ status: 503 });
-  expect(await ask(b, "GET /health")).toMatchObject({ status: 503 });
-  b.mesh.cutOff([]);
+  expect(await send(b, "POST /update?playerId=eve&score=1")).toMatchObject({ status: 503 });
+  expect(await send(b, "GET /health")).toMatchObject({ status: 503 });
+  b.mesh.partition([]);
   await closed;
   expect(a.mesh.get("x")).toBe(1);
 });
 
-test("a node whose name is taken while it stops does not go on", async () => {
+test("still shuts down if a name conflict occurs during shutdown", async () => {
   const silent = createServer();
   onTestFinished(() => void silent.close());
   await once(silent.listen(0, "127.0.0.1"), "listening");
@@ -65,49 +63,49 @@ test("a node whose name is taken while it stops does not go on", async () => {
     (faults = new FaultyTransport({ inner, plan, seed: "" }));
   await openScores({ id: "a", peers: [`127.0.0.1:${port}`], through });
   const other = await openScores({ id: "b" });
-  // Whoever does not answer holds up the end of its first life.
+  // The unresponsive peer delays closing the first mesh instance.
   const peers = [new URL(other.url).host, `127.0.0.1:${silentPort}`];
   const node = await openScores({ id: "a", port: port!, peers });
   await eventually(() => node.mesh.peers.length === 1);
-  other.mesh.cutOff("everybody");
-  await ask(node, "POST /update?playerId=eve&score=1");
+  other.mesh.partition("all");
+  await send(node, "POST /update?playerId=eve&score=1");
   const closed = node.close();
   faults.setPlan({ rules: [] });
   await eventually(() => node.mesh.id !== "a");
-  other.mesh.cutOff([]);
+  other.mesh.partition([]);
   await closed;
   expect(() => node.mesh.set("eve", 2)).toThrow("the mesh is closed");
 });
 
-test("a total that a node cannot know yet is refused, and the first node is there at once", async () => {
+test("rejects PUT with merge sum until the initial sync completes, unless the node has no peers", async () => {
   const first = await openScores({ merge: "sum" });
   const body = '{"score":5}';
-  expect(await ask(first, "PUT /players/eve", { body })).toMatchObject({ status: 200 });
+  expect(await send(first, "PUT /players/eve", { body })).toMatchObject({ status: 200 });
   expect(await isOk(first)).toBe(true);
   const peers = [new URL(first.url).host];
   const second = await openScores({ id: "node2", merge: "sum", peers });
-  second.mesh.cutOff("everybody");
-  expect(await ask(second, "PUT /players/eve", { body })).toMatchObject({ status: 503 });
-  second.mesh.cutOff([]);
+  second.mesh.partition("all");
+  expect(await send(second, "PUT /players/eve", { body })).toMatchObject({ status: 503 });
+  second.mesh.partition([]);
   await eventually(() => isOk(second));
-  expect((await ask(second, "PUT /players/eve", { body })).text).toContain('"score":5,');
+  expect((await send(second, "PUT /players/eve", { body })).text).toContain('"score":5,');
 });
 
-test("a node whose peers are not there begins alone, and says whom it has never reached", async () => {
+test("starts alone when peers are down and lists them as unreached in /health", async () => {
   const [port] = await freePorts(1);
   const node = await openScores({ peers: [`127.0.0.1:${port}`] });
   await eventually(() => isOk(node));
   const unreached = async (): Promise<unknown> =>
-    (JSON.parse((await ask(node, "GET /health")).text) as { unreached: unknown }).unreached;
+    (JSON.parse((await send(node, "GET /health")).text) as { unreached: unknown }).unreached;
   expect(await unreached()).toEqual([`http://127.0.0.1:${port}/gossip`]);
   await openScores({ id: "node2", port: port! });
   await eventually(async () => String(await unreached()) === "");
 });
 
-test("a node that was busy while it began does not take its peers for absent", async () => {
+test("does not treat peers as down when the event loop stalls during startup", async () => {
   const first = await openScores();
   const second = await openScores({ id: "node2", peers: [new URL(first.url).host] });
-  second.mesh.cutOff("everybody");
+  second.mesh.partition("all");
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1100);
   for (let turn = 0; turn < 10; turn++) await setImmediate();
   expect(await isOk(second)).toBe(false);

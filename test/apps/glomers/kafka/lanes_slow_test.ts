@@ -1,6 +1,6 @@
 /**
- * Goal: Kafka on lanes is right under everything that it promises to stand, keeps within its messages, and
- * says no where it must.
+ * Tests kafka-lanes: correctness under its supported faults, message budgets, recovery and error
+ * responses.
  */
 import { describe, expect, it } from "vitest";
 
@@ -9,64 +9,73 @@ import kafkaLanes from "../../../../apps/glomers/kafka/lanes.ts";
 import type { Body } from "../../../../robots/node/message.ts";
 import {
   BAD_LINKS,
-  DEATHS,
+  KILLS_AND_PAUSES,
   nodes,
   PARTITIONS,
   type Plan,
   trial,
 } from "../../../workbench/parts/trial.ts";
-import { HandDriven, turn } from "../../../robots/node/fixture.ts";
+import { NodeHarness, turn } from "../../../robots/node/fixture.ts";
 import { seeds } from "../../../support/runs.ts";
 
 const LANES = "../../apps/glomers/kafka/lanes";
 
-/** The challenge's own command, but for its length. */
+/** The official challenge settings, with a shorter time limit. */
 const REFERENCE: Plan = { workload: "kafka", nodes: nodes(2), concurrency: 4, rate: 1000 };
 
-/** Whoever waits for the other node does nothing else, so there are more clients, and more time. */
+/** Clients block while waiting for replication, so use more clients and more time. */
 const SLOWER: Partial<Plan> = { rate: 200, concurrency: 12, timeLimitMs: 8000 };
 
-const WEATHER: Partial<Plan> = {
+const NETWORK_FAULTS: Partial<Plan> = {
   ...BAD_LINKS,
   nemesis: { faults: ["partition", "one-way", "pause"], intervalMs: 500 },
 };
 
-const SKIES: readonly (readonly [ack: "local" | "all", what: string, plan: Partial<Plan>])[] = [
-  ["local", "under partitions", PARTITIONS],
-  ["all", "under partitions", PARTITIONS],
-  ["local", "in any weather", WEATHER],
-  ["all", "in any weather", WEATHER],
-  ["local", "with three nodes in any weather", { ...WEATHER, nodes: nodes(3) }],
-  ["all", "with three nodes in any weather", { ...WEATHER, nodes: nodes(3) }],
-  ["all", "when nodes are killed", { nemesis: { faults: ["kill"], intervalMs: 500 } }],
+const SCENARIOS: readonly (readonly [ack: "local" | "all", label: string, plan: Partial<Plan>])[] =
   [
-    "all",
-    "when one is killed before another has read back what it had",
-    {
-      ...BAD_LINKS,
-      nemesis: { faults: ["partition", "one-way", "kill", "pause"], intervalMs: 500 },
-      timeLimitMs: 15_000,
-    },
-  ],
-  [
-    "all",
-    "with three nodes that are killed, or stand still, on bad links",
-    { ...BAD_LINKS, ...DEATHS, ...SLOWER, timeLimitMs: 15_000, nodes: nodes(3) },
-  ],
-];
+    ["local", "under partitions", PARTITIONS],
+    ["all", "under partitions", PARTITIONS],
+    ["local", "under network faults and pauses", NETWORK_FAULTS],
+    ["all", "under network faults and pauses", NETWORK_FAULTS],
+    [
+      "local",
+      "on three nodes under network faults and pauses",
+      { ...NETWORK_FAULTS, nodes: nodes(3) },
+    ],
+    [
+      "all",
+      "on three nodes under network faults and pauses",
+      { ...NETWORK_FAULTS, nodes: nodes(3) },
+    ],
+    ["all", "when nodes are killed", { nemesis: { faults: ["kill"], intervalMs: 500 } }],
+    [
+      "all",
+      "when a node is killed while another is still recovering",
+      {
+        ...BAD_LINKS,
+        nemesis: { faults: ["partition", "one-way", "kill", "pause"], intervalMs: 500 },
+        timeLimitMs: 15_000,
+      },
+    ],
+    [
+      "all",
+      "on three nodes under kills, pauses and lossy links",
+      { ...BAD_LINKS, ...KILLS_AND_PAUSES, ...SLOWER, timeLimitMs: 15_000, nodes: nodes(3) },
+    ],
+  ];
 
-describe("Kafka on lanes", () => {
-  it.each(SKIES)("is right with --ack %s %s", async (ack, _, plan) => {
+describe("kafka-lanes workload", () => {
+  it.each(SCENARIOS)("passes with --ack %s %s", async (ack, _, plan) => {
     for (const seed of seeds(2, 4)) {
       const args = ["--ack", ack];
       const { outcome } = await trial(LANES, { ...REFERENCE, ...SLOWER, args, seed, ...plan });
-      expect({ seed, complaints: outcome.complaints }).toEqual({ seed, complaints: [] });
+      expect({ seed, problems: outcome.problems }).toEqual({ seed, problems: [] });
       expect(outcome.valid).toBe(true);
     }
   });
 
   it.each([2, 3, 5, 7])(
-    "floods nobody with %i nodes and no period, though messages get lost",
+    "keeps the message count bounded on %i nodes with lossy links and no batching",
     async (size) => {
       for (const ack of ["local", "all"])
         for (const loss of [0.1, 0.3])
@@ -82,10 +91,10 @@ describe("Kafka on lanes", () => {
               faults: badLinks(loss),
               seed,
             });
-            expect({ seed, complaints: outcome.complaints }).toEqual({ seed, complaints: [] });
-            // Each piece of news to each peer, its answer, and what is lost anew.
-            const most = size * size;
-            expect(outcome.net.servers.msgCount / outcome.stats.count).toBeLessThan(most);
+            expect({ seed, problems: outcome.problems }).toEqual({ seed, problems: [] });
+            // Allow for one message per update and peer, its response, and retransmissions.
+            const limit = size * size;
+            expect(outcome.net.servers.msgCount / outcome.stats.count).toBeLessThan(limit);
           }
     },
   );
@@ -93,16 +102,16 @@ describe("Kafka on lanes", () => {
   it.each([
     ["local", 0.1],
     ["all", 0.3],
-  ])("with --ack %s needs at most %f messages an operation", async (ack, most) => {
+  ])("with --ack %s uses at most %f messages per operation", async (ack, limit) => {
     for (const judgement of ["compat", "strict"] as const) {
       const args = ["--ack", ack];
       const { outcome } = await trial(LANES, { ...REFERENCE, judgement, args });
       expect(outcome.valid).toBe(true);
-      expect(outcome.net.servers.msgCount / outcome.stats.count).toBeLessThanOrEqual(most);
+      expect(outcome.net.servers.msgCount / outcome.stats.count).toBeLessThanOrEqual(limit);
     }
   });
 
-  it("carries out all but listings while the nodes are cut off from each other", async () => {
+  it("serves every operation except listing offsets during a partition", async () => {
     const nemesis = { faults: ["partition" as const], intervalMs: 3000 };
     const { outcome } = await trial(LANES, { ...REFERENCE, nemesis, timeLimitMs: 9000 });
     const { byF } = outcome.stats;
@@ -111,32 +120,32 @@ describe("Kafka on lanes", () => {
     expect(byF.get("list_committed_offsets")!.failCount).toBeGreaterThan(0);
   });
 
-  it("lists less than was acknowledged where listings must not ask: the two cannot be had together", async () => {
+  it("returns stale committed offsets with --ack local and --list local", async () => {
     const args = ["--list", "local"];
     const { outcome } = await trial(LANES, { ...REFERENCE, args });
-    expect(new Set(outcome.complaints.map(({ anomaly }) => anomaly))).toEqual(
+    expect(new Set(outcome.problems.map(({ anomaly }) => anomaly))).toEqual(
       new Set(["committed-backwards"]),
     );
   });
 });
 
-const NOTHING = { base: 0, entries: [], promise: 0, isWhole: true };
+const EMPTY_BATCH = { base: 0, entries: [], promise: 0, isWhole: true };
 
-/** One of two nodes; `join` is the other one's answer. */
+/** Creates one node of a pair. `join` delivers the peer's response to its recovery pull. */
 function oneOfTwo(...args: string[]): {
-  driven: HandDriven;
+  driven: NodeHarness;
   join: (body: object) => Promise<void>;
 } {
-  const driven = new HandDriven(kafkaLanes, { args });
+  const driven = new NodeHarness(kafkaLanes, { args });
   driven.init(["n1", "n2"]);
   const join = async (body: object): Promise<void> => {
     const pull = driven.bodies().find(({ type }) => type === "lanes_pull");
     const parts = [
-      [0, NOTHING],
-      [1, NOTHING],
+      [0, EMPTY_BATCH],
+      [1, EMPTY_BATCH],
     ];
-    const answer = { session: 7, parts, held: 0, isKnown: false, ...body };
-    driven.hear({ type: "lanes_pulled", in_reply_to: pull!.msg_id!, ...answer }, "n2");
+    const response = { session: 7, parts, held: 0, isKnown: false, ...body };
+    driven.receive({ type: "lanes_pulled", in_reply_to: pull!.msg_id!, ...response }, "n2");
     await turn();
   };
   return { driven, join };
@@ -144,10 +153,10 @@ function oneOfTwo(...args: string[]): {
 
 const SEND: Body = { type: "send", msg_id: 9, key: "k", msg: "m" };
 
-describe("a node with lanes", () => {
-  it("takes part when all others have told what they have, and refuses when they do not", async () => {
+describe("kafka-lanes node", () => {
+  it("holds requests until all peers respond to recovery, and rejects them on timeout", async () => {
     const { driven, join } = oneOfTwo();
-    driven.hear(SEND);
+    driven.receive(SEND);
     await turn();
     expect(driven.sent.map(({ body }) => body.type)).toEqual(
       ["init_ok", "lanes_pull"].toReversed(),
@@ -156,23 +165,23 @@ describe("a node with lanes", () => {
     expect(driven.bodies()).toMatchObject([{ type: "send_ok", offset: 2 }]);
 
     const { driven: alone } = oneOfTwo();
-    alone.hear(SEND);
-    await alone.pass(5000);
+    alone.receive(SEND);
+    await alone.advance(5000);
     expect(alone.bodies().filter(({ type }) => type === "error")).toMatchObject([{ code: 11 }]);
   });
 
-  it("takes an answer that comes when it has asked again already", async () => {
+  it("accepts a late response to an earlier recovery pull", async () => {
     const { driven, join } = oneOfTwo();
-    await driven.pass(150);
+    await driven.advance(150);
     expect(driven.sent.filter(({ body }) => body.type === "lanes_pull")).toHaveLength(2);
     await join({});
-    driven.hear(SEND);
+    driven.receive(SEND);
     await turn();
     expect(driven.bodies()).toMatchObject([{ type: "send_ok" }]);
   });
 
-  it("promises at once when it takes part, but says nothing twice before", async () => {
-    const driven = new HandDriven(kafkaLanes);
+  it("sends its promise only after recovery completes", async () => {
+    const driven = new NodeHarness(kafkaLanes);
     driven.init(["n1", "n2", "n3"]);
     const pulls = driven.sent.filter(({ body }) => body.type === "lanes_pull");
     const promises = (): unknown[] =>
@@ -181,82 +190,87 @@ describe("a node with lanes", () => {
         .filter(({ dest, body }) => dest === "n2" && body.type === "lanes")
         .map(({ body }) => (body["batch"] as { promise: number }).promise);
     const join = async (peer: string, ...batches: unknown[]): Promise<void> => {
-      const { msg_id: asked } = pulls.find(({ dest }) => dest === peer)!.body;
+      const { msg_id: requestId } = pulls.find(({ dest }) => dest === peer)!.body;
       const parts = batches.map((batch, lane) => [lane, batch]);
-      const told = { session: 7, parts, held: 0, isKnown: false };
-      driven.hear({ type: "lanes_pulled", in_reply_to: asked!, ...told }, peer);
+      const response = { session: 7, parts, held: 0, isKnown: false };
+      driven.receive({ type: "lanes_pulled", in_reply_to: requestId!, ...response }, peer);
       await turn();
     };
     const entries = [["r", 5, "k", 1]];
-    await join("n2", NOTHING, { ...NOTHING, entries, promise: 5 }, NOTHING);
-    await driven.pass(500);
+    await join("n2", EMPTY_BATCH, { ...EMPTY_BATCH, entries, promise: 5 }, EMPTY_BATCH);
+    await driven.advance(500);
     expect(promises()).toEqual([]);
-    await join("n3", NOTHING, NOTHING, { ...NOTHING, promise: 5 });
-    await driven.pass(100);
+    await join("n3", EMPTY_BATCH, EMPTY_BATCH, { ...EMPTY_BATCH, promise: 5 });
+    await driven.advance(100);
     expect(promises()).toEqual([5]);
   });
 
-  it("gives no offset again that it may have given in an earlier life", async () => {
+  it("does not reuse offsets from an earlier generation", async () => {
     const { driven, join } = oneOfTwo();
     await join({ isKnown: true });
     driven.bodies();
-    driven.hear(SEND);
+    driven.receive(SEND);
     await turn();
     expect(driven.bodies()[0]!["offset"]).toBeGreaterThan(2 ** 32);
   });
 
-  it("acknowledges with --ack all when the other has it", async () => {
+  it("with --ack all acknowledges a send only after the peer has it", async () => {
     const { driven, join } = oneOfTwo("--ack", "all");
     await join({});
     driven.bodies();
-    driven.hear(SEND);
-    await driven.pass(20);
+    driven.receive(SEND);
+    await driven.advance(20);
     const [batch, ...others] = driven.bodies();
     expect(others).toEqual([]);
-    const heard = { type: "lanes", from: 7, to: batch!["from"], batch: { ...NOTHING, promise: 1 } };
+    const envelope = {
+      type: "lanes",
+      from: 7,
+      to: batch!["from"],
+      batch: { ...EMPTY_BATCH, promise: 1 },
+    };
     const rest = { again: false, wants: false, asked: 0, answers: 0, atMs: 0, echoMs: null };
-    driven.hear({ ...heard, ...rest, held: 0 }, "n2");
+    driven.receive({ ...envelope, ...rest, held: 0 }, "n2");
     await turn();
     expect(driven.bodies()).toEqual([]);
-    driven.hear({ ...heard, ...rest, held: 1 }, "n2");
+    driven.receive({ ...envelope, ...rest, held: 1 }, "n2");
     await turn();
     expect(driven.bodies()).toMatchObject([{ type: "send_ok", offset: 2 }]);
   });
 
-  it("tells somebody in a session that nobody has told of, and begins anew when it is told so", async () => {
+  it("rejects an unknown session, and rejoins when its own session is rejected", async () => {
     const { driven, join } = oneOfTwo();
     await join({});
     driven.bodies();
-    const message = { type: "lanes", batch: NOTHING, held: 0, again: false, wants: true };
-    driven.hear({ ...message, from: 8, to: 0 }, "n2");
+    const message = { type: "lanes", batch: EMPTY_BATCH, held: 0, again: false, wants: true };
+    driven.receive({ ...message, from: 8, to: 0 }, "n2");
     await turn();
     expect(driven.bodies()).toEqual([{ type: "lanes_stranger", session: 8 }]);
-    // This was for an earlier life.
-    driven.hear({ ...message, from: 8, to: 1 }, "n2");
-    driven.hear({ type: "lanes_stranger", session: 5 }, "n2");
+    // These messages refer to an earlier generation and must be ignored.
+    driven.receive({ ...message, from: 8, to: 1 }, "n2");
+    driven.receive({ type: "lanes_stranger", session: 5 }, "n2");
     await turn();
     expect(driven.bodies()).toEqual([]);
-    driven.hear({ type: "lanes_stranger", session: 0 }, "n2");
+    driven.receive({ type: "lanes_stranger", session: 0 }, "n2");
     await turn();
     expect(driven.bodies()).toMatchObject([{ type: "lanes_pull" }]);
   });
 
-  it("hears nothing more of a life that another has followed", async () => {
+  it("ignores pulls from a superseded session", async () => {
     const { driven, join } = oneOfTwo();
     await join({});
     driven.bodies();
     const pull = (session: number) => {
-      driven.hear({ type: "lanes_pull", msg_id: 3, session, has: [0, 0] }, "n2");
+      driven.receive({ type: "lanes_pull", msg_id: 3, session, has: [0, 0] }, "n2");
       return driven.bodies().length;
     };
     expect([pull(8), pull(8), pull(7), pull(9), pull(8)]).toEqual([1, 1, 0, 1, 0]);
   });
 
-  it("refuses a commit beyond what was sent, and options that make no sense", async () => {
+  it("rejects a commit past the end of the log, and invalid options", async () => {
     const { driven, join } = oneOfTwo();
     await join({});
     driven.bodies();
-    driven.hear({ type: "commit_offsets", msg_id: 4, offsets: { k: 0 } });
+    driven.receive({ type: "commit_offsets", msg_id: 4, offsets: { k: 0 } });
     await turn();
     expect(driven.bodies()).toMatchObject([{ type: "error", code: 22 }]);
     for (const args of [
@@ -265,6 +279,6 @@ describe("a node with lanes", () => {
       ["--list", "0"],
       ["--x", "1"],
     ])
-      expect(oneOfTwo(...args).driven.broken).toHaveLength(1);
+      expect(oneOfTwo(...args).driven.errors).toHaveLength(1);
   });
 });

@@ -1,61 +1,60 @@
 /**
- * Who may write: nobody from another site, whoever has the token if there is one, and not without end.
+ * Guards writes: CSRF check, bearer token, rate limit.
  *
  * @module
  */
 import { createHash, timingSafeEqual } from "node:crypto";
 import type { HttpBindings } from "@hono/node-server";
 import type { Context } from "hono";
-import { Refusal } from "./requests.ts";
+import { HttpError } from "./requests.ts";
 
-export interface WriterLimits {
-  /** What writers have to show. @default nothing */
+export interface WriteGuardOptions {
+  /** Bearer token required for writes. @default no authentication */
   readonly token?: string;
-  /** Writes that one address may make each second. @default no limit */
+  /** Maximum writes per second per client address. @default no limit */
   readonly writesPerSecond?: number;
 }
 
-/** Addresses that are counted in one second; those after them share one count. */
+/** Maximum number of addresses tracked per second. Beyond that, clients share one counter. */
 const ADDRESSES_MAX = 10_000;
 
-export class Writers {
+export class WriteGuard {
   readonly #token: Buffer | undefined;
   readonly #writesPerSecond: number;
-  /** Writes in this second, by address. */
+  /** Write counts in the current second, by client address. */
   readonly #writes = new Map<string, number>();
   #second = 0;
   #isClosed = false;
 
-  constructor({ token, writesPerSecond = Infinity }: WriterLimits) {
+  constructor({ token, writesPerSecond = Infinity }: WriteGuardOptions) {
     this.#token = token === undefined ? undefined : digestOf(token);
     this.#writesPerSecond = writesPerSecond;
   }
 
-  /** @throws Refusal for whoever may not write now. */
+  /** Authorizes a write. @throws HttpError if the write is not allowed. */
   check(c: Context): void {
-    if (this.#isClosed) throw new Refusal(503, "this node is about to stop");
+    if (this.#isClosed) throw new HttpError(503, "node is shutting down");
     const { headers } = (c.env as HttpBindings).incoming;
-    if (isFromElsewhere(headers))
-      throw new Refusal(
+    if (isCrossSite(headers))
+      throw new HttpError(
         403,
-        "pages of other sites must not write; behind a proxy that changes Host, this one's have to send JSON",
+        "cross-site writes are not allowed; behind a proxy that rewrites Host, send Content-Type: application/json",
       );
     if (this.#token !== undefined) {
       const given = /^Bearer (.*)$/i.exec(headers.authorization ?? "")?.[1];
       if (given === undefined)
-        throw new Refusal(401, "writing needs the header Authorization: Bearer TOKEN");
-      if (!timingSafeEqual(digestOf(given), this.#token))
-        throw new Refusal(401, "this is not the token of this node");
+        throw new HttpError(401, "writes require the header Authorization: Bearer TOKEN");
+      if (!timingSafeEqual(digestOf(given), this.#token)) throw new HttpError(401, "invalid token");
     }
-    if (this.#writesPerSecond < Infinity) this.#count(c);
+    if (this.#writesPerSecond < Infinity) this.#checkRateLimit(c);
   }
 
-  /** Nobody may write any more. */
+  /** Rejects all further writes. */
   close(): void {
     this.#isClosed = true;
   }
 
-  #count(c: Context): void {
+  #checkRateLimit(c: Context): void {
     const second = Math.trunc(performance.now() / 1000);
     if (second !== this.#second) this.#writes.clear();
     this.#second = second;
@@ -63,16 +62,22 @@ export class Writers {
     const key = this.#writes.size < ADDRESSES_MAX ? address : "";
     const writes = (this.#writes.get(key) ?? 0) + 1;
     if (writes > this.#writesPerSecond)
-      throw new Refusal(429, `one address may write ${this.#writesPerSecond} times a second`);
+      throw new HttpError(
+        429,
+        `rate limit exceeded: ${this.#writesPerSecond} writes per second per address`,
+      );
     this.#writes.set(key, writes);
   }
 }
 
-/** Browsers say so themselves. Over plain HTTP to another machine only these two older headers tell. */
-function isFromElsewhere(headers: HttpBindings["incoming"]["headers"]): boolean {
+/**
+ * Detects cross-site requests from Sec-Fetch-Site. Browsers omit it over remote plain HTTP, so
+ * Origin and Referer are the fallback.
+ */
+function isCrossSite(headers: HttpBindings["incoming"]["headers"]): boolean {
   const site = headers["sec-fetch-site"];
   if (site !== undefined) return site !== "same-origin" && site !== "none";
-  // Proxies change Host. Browsers let no page send this to another site without asking it before.
+  // Cross-site JSON requests need a CORS preflight, so JSON is safe even if a proxy rewrote Host.
   if (/^application\/json\b/i.test(headers["content-type"] ?? "")) return false;
   const from = headers.origin ?? headers.referer;
   if (from === undefined) return false;

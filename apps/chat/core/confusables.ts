@@ -1,14 +1,14 @@
 /**
- * Reads characters as people see them: the Latin letters that they look like.
+ * Maps confusable characters (homoglyphs) to the Latin letters they resemble.
  *
  * @module
  */
 
 /**
- * Letters that Unicode does not call forms of the Latin ones, though they look like them (after UTS #39), as
- * far as they are in living scripts or in fonts that people write with.
+ * Homoglyphs that Unicode normalization does not fold. Based on UTS #39, limited to modern scripts
+ * and common decorative letters.
  */
-const LOOK_ALIKES: Readonly<Record<string, string>> = {
+const CONFUSABLES: Readonly<Record<string, string>> = {
   a: "ɑαΑаАᎪᴀ",
   b: "ɓƀβΒЬВвᏴʙ",
   c: "ϲсСҫᏟᴄƈ",
@@ -37,14 +37,17 @@ const LOOK_ALIKES: Readonly<Record<string, string>> = {
   z: "ΖʐᴢᏃƶ",
 };
 
-/** Letters in circles, in squares and of flags, each from A to Z. */
+/** First code points of the circled, squared and regional indicator alphabets. */
 const ALPHABETS = [0x1f150, 0x1f170, 0x1f1e6];
 
-/** Accents, and characters that nobody sees. Vowels of other scripts are marks, too, and stay. */
-const UNSEEN = /[\u0300-\u036f\p{Default_Ignorable_Code_Point}]/gu;
+/**
+ * Combining accents and invisible characters. Other combining marks are kept because some scripts
+ * use them as vowels.
+ */
+const IGNORED = /[\u0300-\u036f\p{Default_Ignorable_Code_Point}]/gu;
 
 const latin = new Map(
-  Object.entries(LOOK_ALIKES).flatMap(([letter, others]) =>
+  Object.entries(CONFUSABLES).flatMap(([letter, others]) =>
     Array.from(others, (other) => [other, letter] as const),
   ),
 );
@@ -55,17 +58,17 @@ for (const first of ALPHABETS) {
 }
 
 /**
- * What a text looks like: in lower case, without accents, wide and ornate letters as plain ones.
+ * Lowercases text, strips accents, and maps homoglyphs and stylized letters to ASCII.
  *
  * @example
  * ```ts
- * import { seenAs } from "./look_alikes.ts";
- * console.log(seenAs("Ａlісé")); // alice
+ * import { foldText } from "./confusables.ts";
+ * console.log(foldText("Ａlісé")); // alice
  * ```
  */
-export function seenAs(text: string): string {
+export function foldText(text: string): string {
   if (/^\p{ASCII}*$/u.test(text)) return text.toLowerCase();
-  const plain = text.normalize("NFKD").replace(UNSEEN, "");
+  const plain = text.normalize("NFKD").replace(IGNORED, "");
   return Array.from(plain, (char) => latin.get(char) ?? char)
     .join("")
     .toLowerCase();

@@ -1,7 +1,6 @@
 /**
- * Goal: whatever is lost, doubled, late or killed, at every moment there is one leader a term, who has
- * all that was ever settled, everybody applies the same, and reads miss nothing; and when it is over,
- * all get on.
+ * Tests Raft with random faults: election safety, leader completeness, state machine safety, read
+ * freshness and recovery.
  */
 import { describe, expect, it } from "vitest";
 
@@ -13,21 +12,21 @@ import { runs } from "../../../support/runs.ts";
 
 const SEEDS = runs(30, 100);
 const STEPS = 3000;
-/** Under way at most; the oldest get lost. */
+/** Maximum number of in-flight messages; the oldest are dropped. */
 const NETWORK_MAX = 60;
 
-/** Random deeds, with everything checked after each. */
-class Ordeal {
+/** Applies random actions to a cluster and checks the invariants after each one. */
+class Fuzzer {
   readonly cluster: Cluster;
   readonly #random: Random;
   readonly #leaders = new Map<number, string>();
-  /** Commands that were ever applied, and up to where anybody knew the log to be settled. */
+  /** Longest command sequence applied by any member. */
   readonly #commands: Json[] = [];
-  settled = 0;
-  /** By life: the reads that were looked at. */
+  committed = 0;
+  /** Number of reads already checked, per member instance. */
   readonly #seen = new WeakMap<Member, number>();
-  /** By ticket: what was settled when it was asked. */
-  readonly #asked = new Map<string, number>();
+  /** Highest commit index at the time of each read, by ticket. */
+  readonly #readFloors = new Map<string, number>();
   #proposed = 0;
   reads = 0;
 
@@ -38,18 +37,18 @@ class Ordeal {
 
   step(): void {
     const { cluster } = this;
-    const id = this.#one(cluster.ids);
-    const drawn = this.#random();
-    if (drawn < 0.7) this.#deliverOne();
-    else if (drawn < 0.85) {
+    const id = this.#pick(cluster.ids);
+    const roll = this.#random();
+    if (roll < 0.7) this.#deliverOne();
+    else if (roll < 0.85) {
       cluster.nowMs += this.#random() * HEARTBEAT_MS;
       cluster.act(id, ({ raft }) => raft.tick(cluster.nowMs));
-    } else if (drawn < 0.92) cluster.propose(id, `c${++this.#proposed}`);
-    else if (drawn < 0.97) this.#ask(id);
-    else if (drawn < 0.98) this.#cutSomeOff();
-    // Now and then all at once.
-    else if (drawn < 0.985) for (const each of cluster.ids) cluster.kill(each);
-    else if (drawn < 0.995) cluster.kill(id);
+    } else if (roll < 0.92) cluster.propose(id, `c${++this.#proposed}`);
+    else if (roll < 0.97) this.#read(id);
+    else if (roll < 0.98) this.#partitionRandomly();
+    // Occasionally restart the whole cluster.
+    else if (roll < 0.985) for (const each of cluster.ids) cluster.kill(each);
+    else if (roll < 0.995) cluster.kill(id);
     else cluster.nowMs += LONG_MS;
     cluster.network.splice(0, cluster.network.length - NETWORK_MAX);
     this.check();
@@ -57,26 +56,26 @@ class Ordeal {
 
   check(): void {
     for (const member of this.cluster.members.values()) {
-      this.#checkSettled(member);
+      this.#checkCommitted(member);
       this.#checkReads(member);
     }
     for (const id of this.cluster.leaders) this.#checkLeader(id);
   }
 
-  #checkSettled(member: Member): void {
+  #checkCommitted(member: Member): void {
     const { commit, applied } = member.raft.state;
-    demand(applied === commit, `${member.id} must apply what it knows to be settled`);
-    this.settled = Math.max(this.settled, commit);
+    assertThat(applied === commit, `${member.id} must apply all committed entries`);
+    this.committed = Math.max(this.committed, commit);
     for (let i = this.#commands.length; i < member.applied.length; i++)
       this.#commands.push(member.applied[i]!);
-    this.#checkPrefix(member.applied, member.applied.length, `what ${member.id} has applied`);
+    this.#checkPrefix(member.applied, member.applied.length, `the applied log of ${member.id}`);
   }
 
-  #checkPrefix(commands: readonly Json[], length: number, what: string): void {
+  #checkPrefix(commands: readonly Json[], length: number, description: string): void {
     for (let i = 0; i < length; i++)
       if (commands[i] !== this.#commands[i])
         throw new Error(
-          `${what} must be like others': ${asText(commands[i])}, not ${asText(this.#commands[i])}`,
+          `${description} diverges: got ${asText(commands[i])}, expected ${asText(this.#commands[i])}`,
         );
   }
 
@@ -84,8 +83,11 @@ class Ordeal {
     const seen = this.#seen.get(member) ?? 0;
     for (const [ticket, index] of member.readable.slice(seen)) {
       this.reads += 1;
-      const least = this.#asked.get(ticket)!;
-      demand(index >= least, `read ${ticket} must see ${least}: it may be answered at ${index}`);
+      const floor = this.#readFloors.get(ticket)!;
+      assertThat(
+        index >= floor,
+        `read ${ticket} must have an index of at least ${floor}, got ${index}`,
+      );
     }
     this.#seen.set(member, member.readable.length);
   }
@@ -95,7 +97,7 @@ class Ordeal {
     const { term, state } = member.raft;
     const known = this.#leaders.get(term);
     if (known === id) return;
-    demand(known === undefined, `term ${term} must have one leader: ${known} and ${id}`);
+    assertThat(known === undefined, `term ${term} has two leaders: ${known} and ${id}`);
     this.#leaders.set(term, id);
     const rest = state.log.from(state.applied + 1).map(({ command }) => command);
     const all = [...member.applied, ...rest.filter((command) => command !== null)];
@@ -103,32 +105,32 @@ class Ordeal {
   }
 
   #deliverOne(): void {
-    const { network, cutOff } = this.cluster;
+    const { network, isolated } = this.cluster;
     const at = randomBelow(this.#random, network.length);
     const sent = network[at];
     if (sent === undefined) return;
-    const fate = this.#random();
-    // The others stay, and come again.
-    if (fate < 0.9) network.splice(at, 1);
+    const roll = this.#random();
+    // Leave 10% of messages in the queue to duplicate them.
+    if (roll < 0.9) network.splice(at, 1);
     const { from, to, message } = sent;
-    if (fate < 0.05 || cutOff.has(from) || cutOff.has(to)) return;
+    if (roll < 0.05 || isolated.has(from) || isolated.has(to)) return;
     this.cluster.act(to, ({ raft }) => raft.receive(from, message, this.cluster.nowMs));
   }
 
-  #ask(id: string): void {
-    const ticket = `r${this.#asked.size}`;
-    this.#asked.set(ticket, this.settled);
+  #read(id: string): void {
+    const ticket = `r${this.#readFloors.size}`;
+    this.#readFloors.set(ticket, this.committed);
     this.cluster.act(id, ({ raft }) => void raft.read(ticket, this.cluster.nowMs));
   }
 
-  #cutSomeOff(): void {
-    const { cutOff, ids } = this.cluster;
-    cutOff.clear();
+  #partitionRandomly(): void {
+    const { isolated, ids } = this.cluster;
+    isolated.clear();
     for (let count = randomBelow(this.#random, ids.length); count > 0; count--)
-      cutOff.add(this.#one(ids));
+      isolated.add(this.#pick(ids));
   }
 
-  #one<T>(of: readonly T[]): T {
+  #pick<T>(of: readonly T[]): T {
     return of[randomBelow(this.#random, of.length)]!;
   }
 }
@@ -137,34 +139,34 @@ function asText(command: Json | undefined): string {
   return JSON.stringify(command) ?? "nothing";
 }
 
-function demand(holds: boolean, what: string): void {
-  if (!holds) throw new Error(what);
+function assertThat(holds: boolean, description: string): void {
+  if (!holds) throw new Error(description);
 }
 
-describe.each(["a", "abc", "abcd", "abcde"])("members %s", (names) => {
+describe.each(["a", "abc", "abcd", "abcde"])("Raft with members %s", (names) => {
   const ids = names.split("");
-  it("agree at every moment, and get on when it is over", () => {
-    let settled = 0;
+  it("preserves safety under random faults and makes progress after healing", () => {
+    let committed = 0;
     let reads = 0;
     for (let seed = 1; seed <= SEEDS; seed++) {
-      const ordeal = new Ordeal(`${seed}`, ids);
-      for (let step = 0; step < STEPS; step++) ordeal.step();
-      const { cluster } = ordeal;
-      cluster.cutOff.clear();
-      for (let i = 0; i < 20 && cluster.leaders.length !== 1; i++) cluster.pass(LONG_MS);
-      cluster.pass(LONG_MS);
+      const fuzzer = new Fuzzer(`${seed}`, ids);
+      for (let step = 0; step < STEPS; step++) fuzzer.step();
+      const { cluster } = fuzzer;
+      cluster.isolated.clear();
+      for (let i = 0; i < 20 && cluster.leaders.length !== 1; i++) cluster.advance(LONG_MS);
+      cluster.advance(LONG_MS);
       const leader = cluster.leaders[0]!;
       cluster.propose(leader, "last");
-      cluster.pass(LONG_MS);
-      ordeal.check();
+      cluster.advance(LONG_MS);
+      fuzzer.check();
       const states = ids.map((id) => cluster.of(id).applied);
       for (const state of states) expect(state).toEqual(states[0]);
       expect(states[0]!.at(-1)).toBe("last");
-      settled += ordeal.settled;
-      reads += ordeal.reads;
+      committed += fuzzer.committed;
+      reads += fuzzer.reads;
     }
-    // Otherwise all this says nothing.
-    expect(settled).toBeGreaterThan(15 * SEEDS);
+    // Make sure the runs did enough work for the checks to be meaningful.
+    expect(committed).toBeGreaterThan(15 * SEEDS);
     expect(reads).toBeGreaterThan(3 * SEEDS);
   });
 });

@@ -1,0 +1,19 @@
+/**
+ * Holds the output of the most recent chat commands.
+ *
+ * @module
+ */
+
+/** Lines entered within this interval are treated as one paste, and their output accumulates. */
+const PASTE_WINDOW_MS = 1000;
+
+export class CommandOutput {
+  lines: readonly string[] = [];
+  #lastMs = -Infinity;
+
+  /** @param nowMs Monotonic time. */
+  add(lines: readonly string[], nowMs: number): void {
+    this.lines = nowMs - this.#lastMs < PASTE_WINDOW_MS ? [...this.lines, ...lines] : lines;
+    this.#lastMs = nowMs;
+  }
+}

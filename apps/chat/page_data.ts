@@ -1,0 +1,25 @@
+/**
+ * Data that the chat page receives from its server.
+ *
+ * @module
+ */
+
+/** Chat state sent to the page. */
+export interface ChatSnapshot {
+  readonly participants: readonly { readonly label: string; readonly state: string }[];
+  readonly rows: readonly ChatRow[];
+  /** Status line that says whether messages are missing. */
+  readonly summary: string;
+}
+
+export interface ChatRow {
+  /** Send time; empty for a gap row. */
+  readonly time: string;
+  readonly author: string;
+  readonly text: string;
+  readonly isStable: boolean;
+  /** Delivery status for each participant; empty for a gap row. */
+  readonly deliveries: readonly DeliveryStatus[];
+}
+
+export type DeliveryStatus = "received" | "missing" | "unknown";

@@ -1,0 +1,61 @@
+/**
+ * Readiness: a node is ready once its initial sync completes, or if no peer is reachable.
+ *
+ * @module
+ */
+import { once } from "node:events";
+import { connect } from "node:net";
+import { setImmediate, setTimeout as sleep } from "node:timers/promises";
+import type { Mesh } from "../../robots/mesh/mesh.ts";
+
+/**
+ * TCP connect timeout. It can be short because the kernel accepts connections even when the peer is
+ * busy.
+ */
+const CONNECT_TIMEOUT_MS = 1000;
+
+/** Retry interval for peers that have never been reached. */
+const PROBE_INTERVAL_MS = 5000;
+
+/**
+ * Time to wait for a peer that accepts connections but never joins, such as a JSON peer or a node
+ * with another key.
+ */
+const JOIN_TIMEOUT_MS = 15_000;
+
+/**
+ * Resolves when the node is ready, and rejects if the mesh closes first.
+ *
+ * @param unreached Peer URLs. Each is probed until it accepts a connection and is then removed.
+ *   Clear the set to stop probing.
+ */
+export async function waitUntilReady(mesh: Mesh, unreached: Set<string>): Promise<void> {
+  const reachable = await Promise.all([...unreached].map((url) => probe(url, unreached)));
+  if (!reachable.includes(true)) return;
+  const joining = mesh.joined().then(() => true);
+  for (;;) {
+    const hasJoined = await Promise.race([joining, sleep(JOIN_TIMEOUT_MS, false, { ref: false })]);
+    if (hasJoined || mesh.status().alive === 0) return;
+  }
+}
+
+async function probe(url: string, unreached: Set<string>): Promise<boolean> {
+  const isReached = await isListening(url);
+  if (isReached) unreached.delete(url);
+  if (unreached.has(url)) setTimeout(() => void probe(url, unreached), PROBE_INTERVAL_MS).unref();
+  return isReached;
+}
+
+async function isListening(url: string): Promise<boolean> {
+  const { protocol, hostname, port } = new URL(url);
+  const host = hostname.replace(/^\[|\]$/g, "");
+  const socket = connect({ host, port: Number(port) || (protocol === "https:" ? 443 : 80) });
+  socket.on("error", () => {});
+  const timeout = sleep(CONNECT_TIMEOUT_MS, undefined, { ref: false });
+  await Promise.race([once(socket, "connect"), timeout]).catch(() => {});
+  // After an event loop stall, the timer can fire before the pending connect event.
+  await setImmediate();
+  const isOpen = socket.readyState === "open";
+  socket.destroy();
+  return isOpen;
+}

@@ -1,0 +1,99 @@
+/**
+ * Connects the scoreboard to everything outside the mesh: HTTP clients and JSON peers.
+ *
+ * @module
+ */
+import type { Mesh } from "../../robots/mesh/mesh.ts";
+import type { Json } from "../../robots/mesh/values.ts";
+import { Conflicts } from "./core/conflicts.ts";
+import { playerText } from "./core/json_state.ts";
+import { Scoreboard } from "./core/scoreboard.ts";
+import { type ScoreRule, sharedScores } from "./core/shared_scores.ts";
+import { urlOf } from "../../robots/transport/http/post_medium.ts";
+import { type ApiOptions, scoresApi } from "./api.ts";
+import { ChangeFeed } from "./change_feed.ts";
+import { waitUntilReady } from "./readiness.ts";
+import { NodeState } from "./node_state.ts";
+import { scoresPage } from "./page.ts";
+import { JsonPeer } from "./json_peer.ts";
+import { type WriteGuardOptions, WriteGuard } from "./write_guard.ts";
+
+export interface ScoresServiceOptions
+  extends WriteGuardOptions, Omit<ApiOptions, "gossipDisabledReason"> {
+  /** `host:port` of other nodes. */
+  readonly peers: readonly string[];
+  /** Merge rule for concurrent writes. Must be the same on all nodes. @default "last" */
+  readonly merge?: ScoreRule;
+  /** Directory in which scores are persisted. @default in memory */
+  readonly dir?: string;
+  /** Cluster encryption keys. Without a key, gossip is unauthenticated. */
+  readonly keys?: readonly string[];
+  /**
+   * Receives one-line warnings about disk failures, name conflicts and configuration mismatches.
+   */
+  readonly warn?: (line: string) => void;
+}
+
+export class ScoresService {
+  /** Handles an HTTP request. */
+  readonly fetch: ReturnType<typeof scoresApi>["fetch"];
+  readonly #jsonPeers: readonly JsonPeer[];
+  readonly #state: NodeState;
+  readonly #guard: WriteGuard;
+
+  /** @param address Advertised mesh address of this node. */
+  constructor(mesh: Mesh, address: string, options: ScoresServiceOptions) {
+    const { dir, keys = [], merge = "last", peers } = options;
+    const metadata = mesh.map<Json>("metadata");
+    const board = new Scoreboard(sharedScores(mesh, merge), () => mesh.nowMs());
+    const textOf = (id: string): string => {
+      const player = board.get(id);
+      if (player === undefined) return JSON.stringify({ id, deleted: true });
+      return playerText(player, board.rankOf(player) + 1, metadata.get(id));
+    };
+    const feed = new ChangeFeed(`${mesh.id}.${Date.now().toString(36)}`, textOf);
+    board.onChange((id, player) => {
+      feed.add(id);
+      // Every node deletes the metadata, because some may have been written concurrently with the
+      // deletion.
+      if (player === undefined) metadata.delete(id);
+    });
+    metadata.onChange(({ key }) => feed.add(key));
+    const state = new NodeState(mesh, board, options.warn);
+    this.#state = state;
+    this.#guard = new WriteGuard(options);
+    for (const peer of peers) state.unreached.add(urlOf(peer, address));
+    state.unreached.delete(address);
+    waitUntilReady(mesh, state.unreached).then(
+      () => state.markReady(),
+      () => {},
+    );
+    const dependencies = {
+      board,
+      metadata,
+      conflicts: new Conflicts(mesh, board),
+      feed,
+      guard: this.#guard,
+      flush: dir === undefined ? undefined : () => state.flush(),
+      state,
+      page: () => scoresPage(mesh.id, merge),
+      address,
+    };
+    const reason =
+      merge === "sum"
+        ? "JSON gossip is not supported with --merge sum"
+        : "gossip requires the cluster key";
+    const gossipDisabledReason = merge === "sum" || keys.length > 0 ? reason : undefined;
+    this.fetch = scoresApi(dependencies, { ...options, gossipDisabledReason }).fetch;
+    const isMember = (url: string): boolean => mesh.peers.some((peer) => peer.address === url);
+    const jsonPeers = gossipDisabledReason === undefined ? peers : [];
+    this.#jsonPeers = jsonPeers.map((peer) => new JsonPeer(urlOf(peer, address), board, isMember));
+  }
+
+  /** Rejects further writes and stops sending to JSON peers. */
+  close(): void {
+    this.#state.leave();
+    this.#guard.close();
+    for (const peer of this.#jsonPeers) peer.close();
+  }
+}

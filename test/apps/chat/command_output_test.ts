@@ -1,0 +1,14 @@
+/** Tests that the output of every pasted line stays visible. */
+import { expect, it } from "vitest";
+
+import { CommandOutput } from "../../../apps/chat/command_output.ts";
+
+it("accumulates the output of pasted lines and clears it on the next typed line", () => {
+  const output = new CommandOutput();
+  output.add(["refused"], 5000);
+  output.add([], 5010);
+  output.add(["refused, too"], 5020);
+  expect(output.lines).toEqual(["refused", "refused, too"]);
+  output.add([], 7000);
+  expect(output.lines).toEqual([]);
+});

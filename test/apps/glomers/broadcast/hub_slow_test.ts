@@ -1,0 +1,232 @@
+/**
+ * Tests hub-based broadcast: correctness under faults, message and latency targets, and quiescence.
+ */
+import { describe, expect, it } from "vitest";
+import { parseExpectations } from "../../../../coordinator/workbench/expectation.ts";
+import { badLinks } from "../../../../coordinator/workbench/plan.ts";
+import type { Node } from "../../../../robots/node/node.ts";
+import { NodeHarness, readyNode } from "../../../robots/node/fixture.ts";
+import program from "../../../../apps/glomers/broadcast/hub.ts";
+import {
+  BAD_LINKS,
+  finalReads,
+  lostWrites,
+  names,
+  type Plan,
+  withFaults,
+  trial,
+} from "./broadcast_trial.ts";
+import { withoutDisk } from "../disks.ts";
+import { runs } from "../../../support/runs.ts";
+
+/** A cluster small enough to run many seeds and for faults to hit the hub often. */
+const SMALL: Plan = { nodes: names(9), rate: 40, timeLimitMs: 5000, args: ["--epoch-ms=200"] };
+
+const SCENARIOS: readonly (readonly [label: string, plan: Plan])[] = [
+  ["partitions", withFaults("partition")],
+  ["one-way partitions", withFaults("one-way")],
+  ["pauses", withFaults("pause")],
+  ["kills", withFaults("kill")],
+  ["loss and duplication", BAD_LINKS],
+  ["all faults except kills", { ...BAD_LINKS, ...withFaults("partition", "one-way", "pause") }],
+  ["all faults", { ...BAD_LINKS, ...withFaults("partition", "one-way", "pause", "kill") }],
+  [
+    "all faults, exponential latency and no batching",
+    {
+      ...BAD_LINKS,
+      ...withFaults("partition", "one-way", "pause", "kill"),
+      latency: { meanMs: 50, distribution: "exponential" },
+      args: ["--epoch-ms=0"],
+    },
+  ],
+];
+
+const KILL_SCENARIOS: readonly (readonly [label: string, plan: Plan])[] = [
+  ["kills", withFaults("kill")],
+  ["all faults combined", { ...BAD_LINKS, ...withFaults("partition", "one-way", "pause", "kill") }],
+];
+
+/** Creates node n1 of a cluster whose hub is n0. */
+function secondNode(args: readonly string[]): NodeHarness {
+  const node = new NodeHarness(program, { args });
+  node.init(["n0", "n1", "n2"]);
+  node.bodies();
+  return node;
+}
+
+/** Simulates warm-up by delaying gather messages by up to 60 ms during the first four seconds. */
+function warmingUp(node: Node): void {
+  const on = node.on.bind(node);
+  const late: Node["on"] = (type, handler) =>
+    on(type, (request: Parameters<typeof handler>[0]) => {
+      if (type !== "gather" || node.now() >= 4000) return handler(request);
+      return node.sleep(60 * node.random()).then(() => handler(request));
+    });
+  program(Object.assign(node, { on: late }));
+}
+
+describe("hub broadcast", () => {
+  it.each(SCENARIOS)("delivers every element to every node despite %s", async (_, plan) => {
+    for (let seed = 1; seed <= runs(3, 20); seed++) {
+      const { outcome } = await trial(program, { ...SMALL, ...plan, seed: String(seed) });
+      expect({ seed, problems: outcome.problems }).toEqual({ seed, problems: [] });
+      expect(outcome.valid).toBe(true);
+    }
+  });
+
+  it.each(KILL_SCENARIOS)(
+    "without a disk, loses only recent writes to killed nodes under %s",
+    async (_, plan) => {
+      for (let seed = 1; seed <= runs(3, 20); seed++) {
+        const tested = await trial(withoutDisk(program), { ...SMALL, ...plan, seed: String(seed) });
+        const [first, ...others] = finalReads(tested);
+        for (const read of others) expect(read, `seed ${seed}`).toEqual(first);
+        const kills = tested.outcome.record.faultEvents.filter(({ f }) => f === "kill");
+        for (const { node, atMs } of lostWrites(tested)) {
+          const end = kills.find(({ atNs, nodes }) => atNs / 1e6 >= atMs && nodes!.includes(node));
+          expect(end, `seed ${seed}: ${node} at ${atMs}`).toBeDefined();
+          // On reliable links, the loss window is one epoch at the node plus one at the hub, which
+          // may also be killed.
+          if (plan.faults === undefined) expect(end!.atNs / 1e6 - atMs).toBeLessThan(2000);
+        }
+      }
+    },
+  );
+
+  it("converges after the hub fails permanently", async () => {
+    const plan = { ...SMALL, ...BAD_LINKS, concurrency: 18 };
+    for (let seed = 1; seed <= runs(2, 5); seed++) {
+      const { script } = await trial(program, { ...plan, seed: String(seed) });
+      const [atNs] = script.operations.filter(({ atNs: ns }) => ns > 2e9).map(({ atNs: ns }) => ns);
+      const faultEvents = [{ atNs: atNs!, f: "kill", what: "kill n0", nodes: ["n0"] }] as const;
+      const more = { script: { ...script, faultEvents } };
+      const tested = await trial(program, { ...plan, seed: String(seed) }, more);
+      const reads = finalReads(tested);
+      expect(reads.length).toBeGreaterThanOrEqual(8);
+      for (const read of reads) expect(read, `seed ${seed}`).toEqual(reads[0]);
+      expect(lostWrites(tested).filter(({ node }) => node !== "n0")).toEqual([]);
+      expect(reads[0]!.length).toBeGreaterThan(50);
+    }
+  });
+
+  it.each([
+    ["3d", ["--epoch-ms=409", "--answer-ms=10"], "servers.msgs-per-op<=0.95,p50<400,max<600"],
+    [
+      "3d without a response delay",
+      ["--epoch-ms=399"],
+      "servers.msgs-per-op<=0.98,p50<400,max<600",
+    ],
+    ["3e", ["--epoch-ms=1600"], "servers.msgs-per-op<=0.32,p50<1000,max<2000"],
+  ])("meets the targets of %s and then stops sending", async (_, args, expected) => {
+    for (let seed = 1; seed <= runs(1, 2); seed++) {
+      const plan = { args, expectations: parseExpectations(expected), seed: String(seed) };
+      const { outcome, lastServerMs } = await trial(program, plan);
+      expect({ seed, problems: outcome.problems }).toEqual({ seed, problems: [] });
+      expect(outcome.valid).toBe(true);
+      expect(lastServerMs).toBeLessThan(26_000);
+    }
+  });
+
+  it("meets the 3e targets when batches reach the hub late during warm-up", async () => {
+    const expectations = parseExpectations("servers.msgs-per-op<=0.32,p50<1000,max<2000");
+    const args = ["--epoch-ms=1700", "--slack-ms=20"];
+    const plan = { args, expectations, delivery: "maelstrom" as const };
+    const { outcome } = await trial(warmingUp, plan);
+    expect(outcome.problems).toEqual([]);
+  });
+
+  it("sends at most two extra scatters for batches that just miss a long epoch", async () => {
+    const node = readyNode(program, { args: ["--epoch-ms=2000"] });
+    const waits: number[] = [];
+    for (let epoch = 1; epoch <= 3; epoch++) {
+      await node.advance(2000 * epoch + 10 - node.nowMs);
+      node.receive({ type: "gather", batches: [epoch], news: [epoch] }, "n2");
+      node.bodies();
+      while (!node.bodies().some(({ type }) => type === "scatter")) await node.advance(10);
+      waits.push(node.nowMs - 2000 * epoch);
+    }
+    expect(waits).toEqual([100, 100, 2000]);
+  });
+
+  it.each([0, 40])(
+    "sends a batch %i ms before the deadline, as set by --slack-ms",
+    async (slackMs) => {
+      const args = [`--slack-ms=${slackMs}`, "--epoch-ms=400"];
+      const node = secondNode(args);
+      node.receive({ type: "broadcast", msg_id: 1, message: 1 });
+      await node.advance(0);
+      expect(node.bodies()).toMatchObject([{ type: "broadcast_ok" }, { type: "gather" }]);
+      node.receive(
+        { type: "scatter", generation: "a", number: 1, news: [], got: [[0, 250]] },
+        "n0",
+      );
+      node.receive({ type: "broadcast", msg_id: 2, message: 2 });
+      node.bodies();
+      await node.advance(249 - slackMs);
+      expect(node.bodies()).toEqual([]);
+      await node.advance(1);
+      expect(node.bodies()).toMatchObject([{ type: "gather", news: [2] }]);
+    },
+  );
+
+  it.each([
+    ["3d", ["--epoch-ms=409", "--answer-ms=10"], 6],
+    ["3e", ["--epoch-ms=1600"], 3],
+  ])("converges within ten seconds under heavy message loss: %s", async (_, args, messagesMax) => {
+    const expectations = parseExpectations(`servers.msgs-per-op<=${messagesMax}`);
+    for (let seed = 7000; seed < 7000 + runs(1, 6); seed++) {
+      const plan = { args, faults: badLinks(0.3), expectations, seed: String(seed) };
+      const { outcome } = await trial(program, plan);
+      expect({ seed, problems: outcome.problems }).toEqual({ seed, problems: [] });
+      expect(outcome.valid).toBe(true);
+    }
+  });
+
+  it("accepts null as an element and rejects a request without one", () => {
+    const node = secondNode([]);
+    node.receive({ type: "broadcast", msg_id: 1 });
+    expect(node.bodies()).toMatchObject([{ type: "error", code: 12 }]);
+    node.receive({ type: "broadcast", msg_id: 2, message: null });
+    node.receive({ type: "read", msg_id: 3 });
+    const responses = node.bodies();
+    expect(responses).toContainEqual({ type: "read_ok", in_reply_to: 3, messages: [null] });
+    expect(node.errors).toEqual([]);
+  });
+
+  it.each([
+    { type: "gather" },
+    { type: "gather", batches: 1, news: [] },
+    { type: "gather", batches: [1], news: "x" },
+    { type: "scatter", generation: "a", number: 1, got: [] },
+    { type: "scatter", generation: "a", number: 1, news: [1], got: [7] },
+    { type: "got", generation: "a", number: 1 },
+    { type: "repair", state: "?" },
+    { type: "repair", state: "?", bytes: [5] },
+  ])("ignores the malformed peer message %j", async (body) => {
+    const node = secondNode([]);
+    node.receive(body, "n0");
+    await node.advance(1000);
+    node.bodies();
+    node.receive({ type: "read", msg_id: 3 });
+    expect(node.bodies()).toMatchObject([{ type: "read_ok", messages: [] }]);
+    expect(node.errors).toEqual([]);
+  });
+
+  it.each(["--slack-ms=101", "--slack-ms=-1", "--slack-ms=0.5"])("rejects %s", (option) => {
+    const node = readyNode(program, { args: [option] });
+    expect(String(node.errors)).toMatch("--slack-ms must be an integer from 0 to 100");
+  });
+
+  it("handles a high request rate on one and two nodes", async () => {
+    for (const count of [1, 2]) {
+      const { outcome } = await trial(program, { ...SMALL, nodes: names(count), rate: 200 });
+      expect(outcome.valid).toBe(true);
+    }
+  });
+
+  it("produces the same trace for the same seed", async () => {
+    const plan = { ...SMALL, ...BAD_LINKS, ...withFaults("kill", "partition") };
+    const [first, second] = [await trial(program, plan), await trial(program, plan)];
+    expect(second.trace).toBe(first.trace);
+  });
+});

@@ -1,0 +1,47 @@
+/**
+ * Helpers for testing restarts with a persistent, volatile (as under Maelstrom) or failing disk.
+ *
+ * @module
+ */
+import { MemoryDisk } from "../../../robots/storage/disk.ts";
+import type { NodeProgram } from "../../../robots/node/node.ts";
+import type { Disk } from "../../../robots/storage/disk_contract.ts";
+import { type TestResult, testInVirtualTime } from "../../../coordinator/workbench/run/run_test.ts";
+import { DEFAULT_PLAN } from "../../../coordinator/workbench/plan.ts";
+import { nodes, type Plan } from "../../workbench/parts/trial.ts";
+import { readyNode } from "../../robots/node/fixture.ts";
+
+/** Wraps a program so that it calls `disk` to get its disk on every start. */
+function onDisk(program: NodeProgram, disk: () => Disk): NodeProgram {
+  return (node) => program(Object.assign(node, { disk: disk() }));
+}
+
+/** Wraps a program so that it starts with an empty disk every time. */
+export function withoutDisk(program: NodeProgram): NodeProgram {
+  return onDisk(program, () => new MemoryDisk());
+}
+
+/** Runs a strict three-node test without persistent disks. */
+export function runDiskless(program: NodeProgram, plan: Plan): Promise<TestResult> {
+  const full = { ...DEFAULT_PLAN, nodes: nodes(3), judgement: "strict" as const, ...plan };
+  return testInVirtualTime({ program: withoutDisk(program), plan: full });
+}
+
+/** Starts and initializes node n1 of three on the given disk. */
+export function startOnDisk(program: NodeProgram, disk: Disk, randomValue = 0) {
+  return readyNode(
+    onDisk(program, () => disk),
+    { random: randomValue },
+  );
+}
+
+/** A disk on which every write fails. */
+export class FullDisk extends MemoryDisk {
+  override append(): void {
+    throw new Error("no space left on device");
+  }
+
+  override write(): void {
+    throw new Error("no space left on device");
+  }
+}

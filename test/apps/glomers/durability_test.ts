@@ -1,0 +1,185 @@
+/**
+ * Tests durability: acknowledged and visible state survives restarts and is replicated again, and a
+ * disk failure stops the node.
+ */
+import { describe, expect, it } from "vitest";
+import broadcast from "../../../apps/glomers/broadcast/broadcast.ts";
+import broadcastHub from "../../../apps/glomers/broadcast/hub.ts";
+import gCounter from "../../../apps/glomers/g_counter.ts";
+import gSet from "../../../apps/glomers/g_set.ts";
+import pnCounter from "../../../apps/glomers/pn_counter.ts";
+import { MemoryDisk } from "../../../robots/storage/disk.ts";
+import type { Body } from "../../../robots/node/message.ts";
+import type { NodeProgram } from "../../../robots/node/node.ts";
+import type { NodeHarness } from "../../robots/node/fixture.ts";
+import { FullDisk, withoutDisk, startOnDisk } from "./disks.ts";
+
+interface Case {
+  readonly program: NodeProgram;
+  /** A client write request. */
+  readonly write: Body;
+  /**
+   * A peer message that carries a second write. `both` is the expected read result after both
+   * writes.
+   */
+  readonly news: Body;
+  readonly both: unknown;
+}
+
+const ADD = { type: "add", msg_id: 1 };
+
+/** Returns the gossip message that the program sends after a write. */
+function gossipFor(program: NodeProgram, write: Body): Body {
+  const other = startOnDisk(program, new MemoryDisk(), 0.5);
+  other.receive(write);
+  return other.bodies().find(({ type }) => type === "gossip")!;
+}
+
+const CASES: Readonly<Record<string, Case>> = {
+  broadcast: {
+    program: broadcast,
+    write: { type: "broadcast", msg_id: 1, message: 5 },
+    news: { type: "tell", news: [6] },
+    both: [5, 6],
+  },
+  "broadcast-hub": {
+    program: broadcastHub,
+    write: { type: "broadcast", msg_id: 1, message: 5 },
+    news: { type: "scatter", generation: "a", number: 1, news: [6], got: [] },
+    both: [5, 6],
+  },
+  "g-set": {
+    program: gSet,
+    write: { ...ADD, element: 5 },
+    news: gossipFor(gSet, { ...ADD, element: 6 }),
+    both: [5, 6],
+  },
+  "g-counter": {
+    program: gCounter,
+    write: { ...ADD, delta: 5 },
+    news: gossipFor(gCounter, { ...ADD, delta: 6 }),
+    both: 11,
+  },
+  "pn-counter": {
+    program: pnCounter,
+    write: { ...ADD, delta: -5 },
+    news: gossipFor(pnCounter, { ...ADD, delta: 6 }),
+    both: 1,
+  },
+};
+
+const EACH = Object.entries(CASES);
+
+function readBy(node: NodeHarness): unknown {
+  node.bodies();
+  node.receive({ type: "read", msg_id: 9 });
+  const [{ messages, value } = {} as Body] = node.bodies().filter(({ type }) => type === "read_ok");
+  return messages ?? value;
+}
+
+function types(node: NodeHarness): string[] {
+  return node.bodies().map(({ type }) => type);
+}
+
+describe("a restarted node", () => {
+  it.each(EACH)(
+    "restores acknowledged and previously read state: %s",
+    (_, { program, write, news, both }) => {
+      const disk = new MemoryDisk();
+      const first = startOnDisk(program, disk);
+      first.receive(write);
+      expect(types(first)).toContain(`${write.type}_ok`);
+      // Each new node on the same disk simulates an immediate kill and restart.
+      const second = startOnDisk(program, disk, 0.1);
+      second.receive(news, "n2");
+      expect(readBy(second)).toEqual(both);
+      expect(readBy(startOnDisk(program, disk, 0.2))).toEqual(both);
+    },
+  );
+
+  it.each(EACH)("accumulates writes across restarts: %s", (name, { program, write }) => {
+    const disk = new MemoryDisk();
+    for (let restarts = 0; restarts < 3; restarts++)
+      startOnDisk(program, disk, restarts / 4).receive(write);
+    const read = readBy(startOnDisk(program, disk, 0.9));
+    const expected = { "g-counter": 15, "pn-counter": -15 }[name];
+    expect(read).toEqual(expected ?? [5]);
+  });
+
+  it.each(EACH)("starts empty if its disk was lost: %s", (_, { program, write }) => {
+    startOnDisk(withoutDisk(program), new MemoryDisk()).receive(write);
+    const next = startOnDisk(withoutDisk(program), new MemoryDisk());
+    expect([0, []]).toContainEqual(readBy(next));
+    expect(next.errors).toEqual([]);
+  });
+
+  it.each([
+    ["broadcast", "tell"],
+    ["broadcast-hub", "repair"],
+    ["g-set", "gossip"],
+    ["g-counter", "gossip"],
+    ["pn-counter", "gossip"],
+  ])("sends restored state to its peers unprompted: %s", async (name, type) => {
+    const { program, write } = CASES[name]!;
+    const disk = new MemoryDisk();
+    startOnDisk(program, disk).receive(write);
+    const next = startOnDisk(program, disk, 0.1);
+    await next.advance(1200);
+    expect(types(next)).toContain(type);
+  });
+});
+
+describe("a node whose disk is full", () => {
+  it.each(EACH)("crashes without acknowledging the write: %s", (_, { program, write }) => {
+    const node = startOnDisk(program, new FullDisk());
+    node.receive(write);
+    expect(String(node.errors)).toBe("Error: no space left on device");
+    expect(types(node)).toEqual([]);
+  });
+
+  it.each(EACH)("crashes without exposing a peer's update: %s", (_, { program, news }) => {
+    const node = startOnDisk(program, new FullDisk());
+    node.receive(news, "n2");
+    expect(readBy(node)).toBeUndefined();
+    expect(String(node.errors)).toBe("Error: no space left on device");
+  });
+
+  it("does not acknowledge a batch as the hub", () => {
+    const news = { type: "gather", batches: [1], news: ["x"], again: true };
+    const [node, hub] = [
+      startOnDisk(broadcastHub, new FullDisk()),
+      startOnDisk(broadcastHub, new MemoryDisk()),
+    ];
+    for (const one of [node, hub]) one.receive(news, "n2");
+    expect([types(node), types(hub)]).toEqual([[], ["got"]]);
+  });
+
+  it("does not scatter as the hub", async () => {
+    const news = { type: "gather", batches: [1], news: ["x"] };
+    const [node, hub] = [
+      startOnDisk(broadcastHub, new FullDisk()),
+      startOnDisk(broadcastHub, new MemoryDisk()),
+    ];
+    for (const one of [node, hub]) one.receive(news, "n2");
+    for (const one of [node, hub]) await one.advance(400);
+    expect([types(node), types(hub)]).toEqual([[], ["scatter", "scatter"]]);
+  });
+});
+
+describe("the broadcast hub", () => {
+  it("persists batches from several peers in one write before scattering", async () => {
+    let appends = 0;
+    class CountingDisk extends MemoryDisk {
+      override append(name: string, ...lines: readonly string[]): void {
+        appends += 1;
+        super.append(name, ...lines);
+      }
+    }
+    const hub = startOnDisk(broadcastHub, new CountingDisk());
+    for (const peer of ["n2", "n3"])
+      for (const element of [1, 2, 3])
+        hub.receive({ type: "gather", batches: [element], news: [`${peer} ${element}`] }, peer);
+    await hub.advance(400);
+    expect([types(hub), appends]).toEqual([["scatter", "scatter"], 1]);
+  });
+});

@@ -1,0 +1,96 @@
+/** Tests cluster formation: HTTPS, cluster keys, name conflicts and configuration mismatches. */
+import { readFileSync } from "node:fs";
+import { expect, test } from "vitest";
+
+import { FaultyTransport } from "../../../robots/faults/faulty_transport.ts";
+import type { Transport } from "../../../robots/transport/transport.ts";
+import { selfSigned } from "../../support/certificate.ts";
+import { eventually } from "../../support/eventually.ts";
+import { freePorts } from "../../support/free_ports.ts";
+import { tempDirectory } from "../../support/hearsay.ts";
+import { send, openCluster, openScores } from "../../support/scores_cluster.ts";
+
+test("replicates over HTTPS with a shared self-signed certificate", async (context) => {
+  const files = selfSigned(context);
+  const tls = { cert: readFileSync(files.cert, "utf8"), key: readFileSync(files.key, "utf8") };
+  const [a, b] = await openCluster(2, { tls, keys: ["a hard-to-guess cluster key"] });
+  expect(a!.url).toMatch(/^https:/);
+  await eventually(() => a!.mesh.peers.length === 1);
+  a!.mesh.set("eve", [1, 2]);
+  await eventually(() => b!.mesh.get("eve") !== undefined);
+});
+
+test("fails to start with an invalid certificate", async () => {
+  const tls = { cert: "none", key: "none" };
+  await expect(openScores({ tls })).rejects.toThrow(/^cannot serve HTTPS: .* matching PEM pair/);
+});
+
+test("warns once when a peer uses a different merge rule", async () => {
+  const lines: string[][] = [[], []];
+  const first = await openScores({ id: "a", warn: (line) => lines[0]!.push(line) });
+  const peers = [new URL(first.url).host];
+  await openScores({ id: "b", merge: "max", peers, warn: (line) => lines[1]!.push(line) });
+  await eventually(() => lines.flat().length === 2);
+  expect(lines).toEqual([
+    ["cannot share scores with b: it uses --merge max, but this node uses last"],
+    ["cannot share scores with a: it uses --merge last, but this node uses max"],
+  ]);
+});
+
+test.each(["memory", "a directory"])(
+  "renames the newer node on a name conflict and preserves its writes (stored in %s)",
+  async (storage) => {
+    const [port] = await freePorts(1);
+    let faults!: FaultyTransport;
+    const plan = { rules: [{ kind: "loss", rate: 1 }] } as const;
+    const through = (inner: Transport): Transport =>
+      (faults = new FaultyTransport({ inner, plan, seed: "" }));
+    const first = await openScores({ id: "a", peers: [`127.0.0.1:${port}`], through });
+    const lines: string[] = [];
+    const storageOptions = storage === "memory" ? {} : { dir: tempDirectory() };
+    const later = await openScores({
+      id: "a",
+      port: port!,
+      warn: (l) => lines.push(l),
+      ...storageOptions,
+    });
+    expect((await send(later, "POST /update?playerId=eve&score=1")).status).toBe(200);
+    // Stop dropping messages so that the nodes discover each other.
+    faults.setPlan({ rules: [] });
+    await eventually(async () => (await send(first, "GET /state")).text.includes("eve"));
+    const { id } = later.mesh;
+    expect(id).toMatch(/^a-[0-9a-f]{4}$/);
+    expect(lines).toEqual([`node name a is already in use; continuing as ${id}`]);
+    expect(first.mesh.id).toBe("a");
+  },
+);
+
+test("warns when the data directory was written with a different merge rule", async () => {
+  const dir = tempDirectory();
+  const first = await openScores({ dir, warn: () => {} });
+  await send(first, "POST /update?playerId=eve&score=1");
+  await first.close();
+  const lines: string[] = [];
+  await openScores({ dir, merge: "max", warn: (line) => lines.push(line) });
+  expect(lines).toEqual(["scores stored with --merge last are not visible with --merge max"]);
+});
+
+test("suggests checking keys and TLS settings when no peer joins", async () => {
+  const lines: string[] = [];
+  await openScores({ peers: ["127.0.0.1:9"], warn: (line) => lines.push(line) });
+  await eventually(() => lines.length > 0);
+  expect(lines).toEqual([
+    "no peer has joined: check that all nodes use the same --key-file and protocol (HTTP or HTTPS) and trust each other's certificates",
+  ]);
+});
+
+test("rejects joins and gossip without the cluster key", async () => {
+  const [a] = await openCluster(2, { keys: ["a hard-to-guess cluster key"] });
+  const outsider = await openScores({ id: "outsider", peers: [new URL(a!.url).host] });
+  await eventually(() => a!.mesh.peers.length === 1);
+  const body = '{"eve":{"score":1,"timestamp":1}}';
+  expect(await send(a!, "POST /gossip", { body })).toMatchObject({ status: 403 });
+  await send(outsider, "POST /update?playerId=eve&score=1");
+  expect(outsider.mesh.peers).toEqual([]);
+  expect((await send(a!, "GET /state")).text).toBe("{}\n");
+});
