@@ -1,16 +1,17 @@
 /**
- * The command line: `hearsay COMMAND`. Each command is a file of its own and is loaded only when it
- * is called.
+ * Entry point of `hearsay COMMAND`. Each command is a separate, lazily loaded module.
  *
  * @module
  */
 import { Command, CommanderError } from "commander";
-import { refusalOf } from "../robots/redis/refusal.ts";
+import { rejectionReason } from "../robots/redis/errors.ts";
 import { UserError } from "../robots/platform/user_error.ts";
 import { VERSION } from "../robots/platform/version.ts";
 import { printable } from "../coordinator/ui/terminal/printable.ts";
 
-/** Each is loaded when it is called, and all of them for `--help`. */
+/**
+ * Command loaders. Only the invoked command is loaded, except for `--help`, which needs them all.
+ */
 const COMMANDS: Readonly<Record<string, () => Promise<Command>>> = {
   run: async () => (await import("./run/run.ts")).runCommand(),
   sim: async () => (await import("./sim/command.ts")).simCommand(),
@@ -32,9 +33,9 @@ const COMMANDS: Readonly<Record<string, () => Promise<Command>>> = {
   clean: async () => (await import("./run/clean.ts")).cleanCommand(),
 };
 
-/** Runs one command; sets the process's exit code: 0 good, 1 it failed, 2 wrong usage. */
+/** Runs a command and sets the exit code: 0 for success, 1 for failure, 2 for a usage error. */
 export async function main(args: string[]): Promise<void> {
-  // Compose and CI cannot leave a variable out: an empty one is not set.
+  // Treat empty variables as unset, because Compose and CI cannot omit a variable conditionally.
   for (const [name, value] of Object.entries(process.env)) {
     if (name.startsWith("HEARSAY_") && value === "") delete process.env[name];
   }
@@ -43,9 +44,11 @@ export async function main(args: string[]): Promise<void> {
     .version(VERSION)
     .enablePositionalOptions()
     .helpCommand(false);
-  const [called = ""] = args;
-  const wanted = Object.hasOwn(COMMANDS, called) ? [COMMANDS[called]!] : Object.values(COMMANDS);
-  for (const make of wanted) program.addCommand(await make());
+  const [commandName = ""] = args;
+  const loaders = Object.hasOwn(COMMANDS, commandName)
+    ? [COMMANDS[commandName]!]
+    : Object.values(COMMANDS);
+  for (const load of loaders) program.addCommand(await load());
   const commands = [
     program,
     ...program.commands,
@@ -57,25 +60,26 @@ export async function main(args: string[]): Promise<void> {
   try {
     await program.parseAsync(args, { from: "user" });
   } catch (error) {
-    process.exitCode = explain(error);
+    process.exitCode = reportError(error);
   }
 }
 
-function explain(error: unknown): number {
+function reportError(error: unknown): number {
   if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : 2;
   if (error instanceof UserError) {
     process.stderr.write(`hearsay: ${printable(error.message)}\n`);
     return error.exitCode;
   }
   const text = error instanceof Error ? error.message : String(error);
-  const refusal = refusalOf(error);
-  const what = refusal === undefined ? `unexpected: ${text}` : `cannot use this Redis: ${refusal}`;
-  process.stderr.write(`hearsay: ${printable(what)}\n`);
+  const refusal = rejectionReason(error);
+  const message =
+    refusal === undefined ? `unexpected error: ${text}` : `cannot use this Redis: ${refusal}`;
+  process.stderr.write(`hearsay: ${printable(message)}\n`);
   if (process.env["HEARSAY_DEBUG"]) console.error(error);
   return 1;
 }
 
-/** Commander puts the message and the hint on several lines. */
+/** Joins Commander's multi-line error message and hint into one line. */
 function oneLine(text: string): string {
   return `${text
     .replace(/^error: /, "hearsay: ")

@@ -1,42 +1,47 @@
 /**
- * `hearsay chat bots`: participants that talk by themselves.
+ * `hearsay chat bots`: runs participants that send generated messages.
  *
  * @module
  */
 import { join } from "node:path";
-import { counted } from "../../robots/engine/format.ts";
+import { pluralize } from "../../robots/engine/format.ts";
 import { randomBelow } from "../../robots/engine/random.ts";
 import type { ChatNode } from "../../apps/chat/chat_node.ts";
-import { type ChatFlags, complain, leaveChat, openChat } from "./open.ts";
+import { type ChatFlags, printWarning, leaveChat, openChat } from "./open.ts";
 import { onSignals } from "../shared/signals.ts";
 
 export interface BotFlags extends ChatFlags {
-  /** Messages a second. */
+  /** Messages per second across all bots. */
   readonly rate: number;
 }
 
 const TOPICS = ["the weather", "gossip", "partitions", "lunch", "clocks", "the network", "tea"];
 
-/** Talks until it is interrupted. */
+/** Runs `count` bots until the process is interrupted. */
 export async function runBots(count: number, flags: BotFlags): Promise<void> {
   const bots: ChatNode[] = [];
   for (let i = 1; i <= count; i++)
-    bots.push(await openChat(flagsOf(i, flags, bots[0]), { note: complain, changed: () => {} }));
-  process.stdout.write(`${counted(count, "bot")} talk; Ctrl-C ends it\n`);
-  let said = 0;
+    bots.push(
+      await openChat(flagsOf(i, flags, bots[0]), { onNotice: printWarning, onChange: () => {} }),
+    );
+  process.stdout.write(`${pluralize(count, "bot")} running; press Ctrl-C to stop\n`);
+  let sent = 0;
   const timer = setInterval(() => {
-    said += 1;
-    void speak(bots[randomBelow(Math.random, count)]!, said);
+    sent += 1;
+    void sendMessage(bots[randomBelow(Math.random, count)]!, sent);
   }, 1000 / flags.rate);
   await new Promise<void>((resolve) => {
     onSignals(() => resolve());
   });
   clearInterval(timer);
   await leaveChat(bots);
-  process.stdout.write(`${counted(said, "message")} said\n`);
+  process.stdout.write(`${pluralize(sent, "message")} sent\n`);
 }
 
-/** Each has a name, a folder and a port of its own; those that are told where to listen are told of the first. */
+/**
+ * Gives each bot its own name, directory and port. With `--bind`, later bots use the first as a
+ * seed peer.
+ */
 function flagsOf(number: number, flags: BotFlags, first: ChatNode | undefined): BotFlags {
   const { bind, dir, peer } = flags;
   const as = `${flags.as}${number}`;
@@ -52,12 +57,12 @@ function flagsOf(number: number, flags: BotFlags, first: ChatNode | undefined): 
   };
 }
 
-async function speak(bot: ChatNode, number: number): Promise<void> {
-  const decision = await bot.perform({ kind: "say", text: textOf(bot, number) });
-  if (decision.kind === "refused") complain(decision.reason);
+async function sendMessage(bot: ChatNode, number: number): Promise<void> {
+  const decision = await bot.execute({ kind: "say", text: textOf(bot, number) });
+  if (decision.kind === "refused") printWarning(decision.reason);
 }
 
-/** Says something new, or answers what it has heard last. */
+/** Generates a new topic or a reply to the latest message. */
 function textOf({ chat }: ChatNode, number: number): string {
   const last = chat.conversation.now.timeline.findLast(({ kind }) => kind === "message");
   const topic = TOPICS[number % TOPICS.length]!;

@@ -1,12 +1,12 @@
 /**
- * `hearsay chat`: a chat without a server, that shows what one has not heard yet.
+ * `hearsay chat`: a peer-to-peer chat that shows which messages are missing.
  *
  * @module
  */
 import { Command, Option } from "commander";
 import { monotonicNowMs } from "../../robots/platform/clock.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
-import { Answers } from "../../apps/chat/answers.ts";
+import { CommandOutput } from "../../apps/chat/command_output.ts";
 import { screenOf } from "../../apps/chat/screen.ts";
 import { ChatTerminal } from "../../apps/chat/terminal.ts";
 import { canRedraw, glyphsOf, hasColor } from "../../coordinator/ui/terminal/terminal.ts";
@@ -16,21 +16,21 @@ import { ChatShell } from "./shell.ts";
 import { chatWatchCommand } from "./watch.ts";
 import {
   type ChatFlags,
-  complain,
+  printWarning,
   leaveChat,
   openChat,
-  somebodyHears,
+  waitForPeer,
   withChatOptions,
 } from "./open.ts";
 import { onSignals } from "../shared/signals.ts";
-import { amount, wholeNumber } from "../shared/values.ts";
+import { numberInRange, integerInRange } from "../shared/values.ts";
 
-/** More are slow on one machine. */
+/** Practical limit for bots on one machine. */
 const BOTS_MAX = 200;
 
 export function chatCommand(): Command {
-  return withChatOptions(new Command("chat").enablePositionalOptions(), "somebody")
-    .description("Chat without a server, and see which messages you are still missing.")
+  return withChatOptions(new Command("chat").enablePositionalOptions(), "guest")
+    .description("Chat peer to peer and see which messages you are missing.")
     .addHelpText(
       "after",
       `
@@ -40,25 +40,25 @@ Examples, in three terminals:
   hearsay chat bots 20 --rate 5
   hearsay chat watch
 
-On one machine they find each other by themselves. Elsewhere each says where it is, and where another one is:
+Peers on one machine discover each other. Across machines, pass a bind address and a seed peer:
   hearsay chat --as carol --bind 10.0.0.3:7400 --peer 10.0.0.2:7400 --key-file key
 
-While it goes on, /help shows what to type.`,
+Type /help in the chat to list commands.`,
     )
-    .action(talk)
+    .action(runInteractive)
     .addCommand(
-      withChatOptions(new Command("say"), "somebody")
-        .description("Say one thing, and leave when somebody has heard it.")
+      withChatOptions(new Command("say"), "guest")
+        .description("Send one message and exit once a peer acknowledges it.")
         .argument("<text...>")
-        .action(say),
+        .action(sendOnce),
     )
     .addCommand(
       withChatOptions(new Command("bots"), "bot")
-        .description("Let programs talk, to see how a chat copes.")
-        .argument("<count>", "how many", wholeNumber(1, BOTS_MAX))
+        .description("Run bots that generate chat traffic.")
+        .argument("<count>", "number of bots", integerInRange(1, BOTS_MAX))
         .addOption(
-          new Option("--rate <n>", "messages a second, of all together")
-            .argParser(amount(0.01, 1000))
+          new Option("--rate <n>", "messages per second across all bots")
+            .argParser(numberInRange(0.01, 1000))
             .default(1),
         )
         .action((count: number, flags: BotFlags) => runBots(count, flags)),
@@ -67,17 +67,20 @@ While it goes on, /help shows what to type.`,
     .addCommand(chatLogCommand());
 }
 
-async function talk(flags: ChatFlags): Promise<void> {
+async function runInteractive(flags: ChatFlags): Promise<void> {
   if (!canRedraw(process.stdout, process.env) || !process.stdin.isTTY)
-    throw new UserError("cannot chat because this is no terminal: try hearsay chat say", 2);
-  const answers = new Answers();
+    throw new UserError(
+      "cannot start chat: an interactive terminal is required; use hearsay chat say in scripts",
+      2,
+    );
+  const output = new CommandOutput();
   let terminal: ChatTerminal | undefined;
   const show = (lines: readonly string[]): void => {
-    answers.add(lines, monotonicNowMs());
-    terminal?.changed();
+    output.add(lines, monotonicNowMs());
+    terminal?.invalidate();
   };
-  const changed = (): void => terminal?.changed();
-  const node = await openChat(flags, { note: (line) => show([line]), changed });
+  const onChange = (): void => terminal?.invalidate();
+  const node = await openChat(flags, { onNotice: (line) => show([line]), onChange });
   const shell = new ChatShell(node);
   const glyphs = glyphsOf(process.env);
   terminal = new ChatTerminal({
@@ -88,26 +91,26 @@ async function talk(flags: ChatFlags): Promise<void> {
         lines,
         glyphs,
         self: node.mesh.id,
-        notes: answers.lines,
+        notes: output.lines,
         mode: shell.mode,
       }),
-    line(line) {
+    onLine(line) {
       if (line.trim() === "/quit") terminal!.close();
-      else void shell.perform(line).then(show);
+      else void shell.execute(line).then(show);
     },
   });
-  const forget = onSignals(() => terminal.close());
+  const removeHandlers = onSignals(() => terminal.close());
   await terminal.ended;
-  // When a window is closed more than one may come, and a goodbye takes a moment.
+  // Closing the window can send SIGHUP more than once; ignore it so that leaving can complete.
   process.on("SIGHUP", () => {});
-  forget();
+  removeHandlers();
   await leaveChat([node]);
 }
 
-async function say(words: readonly string[], flags: ChatFlags): Promise<void> {
-  const node = await openChat(flags, { note: complain, changed: () => {} });
-  await somebodyHears(node);
-  const decision = await node.perform({ kind: "say", text: words.join(" ") });
+async function sendOnce(words: readonly string[], flags: ChatFlags): Promise<void> {
+  const node = await openChat(flags, { onNotice: printWarning, onChange: () => {} });
+  await waitForPeer(node);
+  const decision = await node.execute({ kind: "say", text: words.join(" ") });
   await leaveChat([node]);
   if (decision.kind === "refused") throw new UserError(decision.reason);
 }

@@ -1,5 +1,5 @@
 /**
- * `hearsay chat log FOLDER`: what a participant has kept on disk, decoded.
+ * `hearsay chat log DIRECTORY`: prints a participant's stored events.
  *
  * @module
  */
@@ -8,14 +8,14 @@ import { readJournal } from "../../apps/chat/core/chat_journal.ts";
 import type { ChatEvent } from "../../apps/chat/core/event.ts";
 import { labelsOf, participants } from "../../apps/chat/core/participants.ts";
 import { searchFor } from "../../apps/chat/core/search.ts";
-import { nodeOf } from "../../robots/crdt/lives.ts";
+import { nodeOf } from "../../robots/crdt/generations.ts";
 import { printable } from "../../coordinator/ui/terminal/printable.ts";
-import { endOnClosedPipe } from "../shared/signals.ts";
+import { exitOnClosedPipe } from "../shared/signals.ts";
 
-/** Such as 2026-03-01 17:05:09, in the time zone of this machine. */
-const CLOCK = new Intl.DateTimeFormat("sv", { dateStyle: "short", timeStyle: "medium" });
+/** Formats local time as 2026-03-01 17:05:09. */
+const TIME_FORMAT = new Intl.DateTimeFormat("sv", { dateStyle: "short", timeStyle: "medium" });
 
-/** The last day that a Date knows. Whoever writes an event may say anything. */
+/** Largest timestamp that `Date` supports. Event timestamps are untrusted. */
 const DATE_MS_MAX = 8.64e15;
 
 interface Flags {
@@ -25,23 +25,23 @@ interface Flags {
 
 export function chatLogCommand(): Command {
   return new Command("log")
-    .description(
-      "Print what a participant has kept on disk, as it came; also while the chat goes on.",
+    .description("Print the stored history in arrival order, even while the chat is running.")
+    .argument("<directory>", "chat data directory")
+    .addOption(
+      new Option("--search <text>", "show only matching events, ignoring case and accents"),
     )
-    .argument("<folder>", "where it was kept")
-    .addOption(new Option("--search <text>", "only what has this, whatever its case and accents"))
-    .addOption(new Option("--json", "print one JSON object a line"))
-    .action(perform);
+    .addOption(new Option("--json", "print one JSON object per line"))
+    .action(printLog);
 }
 
-function perform(directory: string, { search = "", json = false }: Flags): void {
-  endOnClosedPipe();
-  const all = participants.begin();
+function printLog(directory: string, { search = "", json = false }: Flags): void {
+  exitOnClosedPipe();
+  const all = participants.create();
   const found: ChatEvent[] = [];
-  const isWanted = searchFor(search);
+  const matches = searchFor(search);
   for (const event of readJournal(directory)) {
     participants.add(all, event);
-    if (search === "" || isWanted(event)) found.push(event);
+    if (search === "" || matches(event)) found.push(event);
   }
   const labels = labelsOf(all);
   for (const event of found) {
@@ -50,15 +50,15 @@ function perform(directory: string, { search = "", json = false }: Flags): void 
   }
 }
 
-/** No name has a colon, so nobody can say that somebody has joined. */
+/** Formats an event. Names cannot contain a colon, so a message cannot imitate a join line. */
 function lineOf(event: ChatEvent, label: string): string {
-  const time = CLOCK.format(Math.min(event.wallMs, DATE_MS_MAX));
-  return printable(`${time}  ${label}${whatOf(event)}`);
+  const time = TIME_FORMAT.format(Math.min(event.wallMs, DATE_MS_MAX));
+  return printable(`${time}  ${label}${describeEvent(event)}`);
 }
 
-/** A participant is called by the name that it has now. */
-function whatOf(event: ChatEvent): string {
+/** Returns the text that follows the participant's current name. */
+function describeEvent(event: ChatEvent): string {
   if (event.kind === "message") return `: ${event.text}`;
   if (event.kind === "left") return " left";
-  return event.kind === "joined" ? ` joined as ${event.name}` : ` took the name ${event.name}`;
+  return event.kind === "joined" ? ` joined as ${event.name}` : ` is now known as ${event.name}`;
 }

@@ -1,5 +1,5 @@
 /**
- * How commands take part in a chat: where others are, what is not to be said, which faults there are.
+ * Options, startup and shutdown shared by the chat commands.
  *
  * @module
  */
@@ -18,43 +18,43 @@ import { listenProblem } from "../shared/listen_problem.ts";
 import { findRedisWith } from "../shared/shared_options.ts";
 import { address, type Address, runName } from "../shared/values.ts";
 
-/** Who gives no address finds others of this machine at one of these ports. */
+/** Ports used to discover local peers when no address is given. */
 const PORTS = Array.from({ length: 8 }, (_, i) => 7400 + i);
 
 const HOST = "127.0.0.1";
 
-/** For another participant to answer, which takes milliseconds where there is one. */
-const ANSWER_MS_MAX = 5000;
+/** Timeout for a peer's response, which normally takes milliseconds. */
+const RESPONSE_TIMEOUT_MS = 5000;
 
-/** Messages that a fault holds back are overtaken by those of this time. */
+/** Nominal gossip interval, which determines how long the reorder fault delays a message. */
 export const GOSSIP_MS = 500;
 
-/** Where a chat is. */
-export interface PlaceFlags {
+/** Options that select the transport and peers. */
+export interface TransportFlags {
   readonly bind?: Address;
   readonly peer: readonly string[];
   readonly keyFile?: string;
   readonly redis?: string;
 }
 
-export interface ChatFlags extends FaultFlags, PlaceFlags {
+export interface ChatFlags extends FaultFlags, TransportFlags {
   readonly as: string;
   readonly words?: string;
   readonly dir?: string;
   readonly faults?: string;
 }
 
-export function withPlaceOptions(command: Command): Command {
+export function withTransportOptions(command: Command): Command {
   return command
-    .addOption(new Option("--bind <host:port>", "UDP address to listen at").argParser(address))
+    .addOption(new Option("--bind <host:port>", "UDP address to listen on").argParser(address))
     .addOption(
-      new Option("--peer <host:port>", "where another one is; may be given again")
-        .argParser(addressesOf)
-        .default([], "those on this machine"),
+      new Option("--peer <host:port>", "seed peer address (repeatable)")
+        .argParser(collectAddress)
+        .default([], "peers on this machine"),
     )
-    .addOption(new Option("--key-file <file>", "encrypt with the key in this file, one a line"))
+    .addOption(new Option("--key-file <file>", "file of encryption keys, one per line"))
     .addOption(
-      new Option("--redis <url>", "talk over this Redis instead of UDP").conflicts([
+      new Option("--redis <url>", "use Redis Streams at this URL instead of UDP").conflicts([
         "bind",
         "peer",
         "keyFile",
@@ -63,80 +63,83 @@ export function withPlaceOptions(command: Command): Command {
 }
 
 export function withChatOptions(command: Command, name: string): Command {
-  withPlaceOptions(command.addOption(new Option("--as <name>", "your name").default(name)))
-    .addOption(new Option("--dir <folder>", "keep there who you are and all that is said"))
-    .addOption(new Option("--words <file>", "what must not be said here: a list of words"))
-    .addOption(new Option("--faults <file>", "a fault plan (JSON)"));
+  withTransportOptions(command.addOption(new Option("--as <name>", "display name").default(name)))
+    .addOption(new Option("--dir <directory>", "directory for identity and message history"))
+    .addOption(new Option("--words <file>", "word list for moderation"))
+    .addOption(new Option("--faults <file>", "fault plan (JSON)"));
   for (const option of faultOptions()) command.addOption(option);
   return command;
 }
 
 /**
- * Opens a participant and joins the chat.
+ * Starts a participant and joins the chat.
  *
- * @throws UserError when that cannot be.
+ * @throws UserError if the options are invalid or the name is rejected.
  */
 export async function openChat(
   flags: ChatFlags,
-  hears: { readonly note: (line: string) => void; readonly changed: () => void },
+  callbacks: { readonly onNotice: (line: string) => void; readonly onChange: () => void },
 ): Promise<ChatNode> {
   const plan = await plannedFaults({ ...flags, gossipMs: GOSSIP_MS });
-  const words = flags.words === undefined ? undefined : new WordList(flags.words, hears.note);
-  const moderator = (): Pick<Moderator, "judge"> => words ?? new Moderator();
+  const words =
+    flags.words === undefined ? undefined : new WordList(flags.words, callbacks.onNotice);
+  const moderator = (): Pick<Moderator, "check"> => words ?? new Moderator();
   const { dir } = flags;
-  const node = await ChatNode.open({ ...hears, dir, moderator, open: transportOf(flags) });
+  const node = await ChatNode.open({ ...callbacks, dir, moderator, open: transportOf(flags) });
   node.setFaults(plan);
-  const decision = await node.perform({ kind: "join", name: flags.as });
+  const decision = await node.execute({ kind: "join", name: flags.as });
   if (decision.kind === "accepted") return node;
   await node.close();
   throw new UserError(decision.reason, 2);
 }
 
-/** Where commands without a screen tell what goes wrong. */
-export function complain(line: string): void {
+/** Prints a warning to stderr, for non-interactive commands. */
+export function printWarning(line: string): void {
   process.stderr.write(`hearsay: ${line}\n`);
 }
 
-/** Says goodbye, and waits until others have that and what was said last. */
+/** Leaves the chat, waits for a peer to acknowledge the pending events, and closes the nodes. */
 export async function leaveChat(nodes: readonly ChatNode[]): Promise<void> {
-  await Promise.all(nodes.map((node) => node.perform({ kind: "leave" })));
+  await Promise.all(nodes.map((node) => node.execute({ kind: "leave" })));
   const confirmed = nodes.map(async ({ chat, mesh }) => {
-    if (mesh.status().alive > 0) await withDeadline(mesh.flush(), ANSWER_MS_MAX, "flush");
-    else if (isUnheard(chat, mesh.id)) throw new Error("nobody is there");
+    if (mesh.status().alive > 0) await withDeadline(mesh.flush(), RESPONSE_TIMEOUT_MS, "flush");
+    else if (hasUndeliveredMessage(chat, mesh.id)) throw new Error("no peer is reachable");
   });
   const results = await Promise.allSettled(confirmed);
   if (results.some(({ status }) => status === "rejected")) {
-    complain("nobody has confirmed what was said last");
+    printWarning("no peer acknowledged the last message");
     process.exitCode = 1;
   }
   await Promise.all(nodes.map((node) => node.close()));
 }
 
-/** Whether nobody is known to have what was said here last. */
-function isUnheard({ author, conversation }: Chat, self: string): boolean {
+/** Returns true if no peer is known to have the last local message. */
+function hasUndeliveredMessage({ author, conversation }: Chat, self: string): boolean {
   const { timeline, participants } = conversation.now;
   const last = timeline.findLast((event) => event.kind === "message" && event.author === author);
   if (last === undefined) return false;
   const others = [...participants.keys()].filter((id) => id !== self);
   return others.every((id) => {
-    const lacked = conversation.lackedBy(id, true);
-    return lacked?.some((gap) => gap.author === author && gap.from <= last.seq) ?? true;
+    const missing = conversation.missingAt(id, true);
+    return missing?.some((gap) => gap.author === author && gap.from <= last.seq) ?? true;
   });
 }
 
-/** Waits until somebody else is there. */
-export async function somebodyHears(node: ChatNode): Promise<void> {
-  const met = new Promise<void>((resolve) => {
+/** Waits for a peer to connect. Closes the node and throws on timeout. */
+export async function waitForPeer(node: ChatNode): Promise<void> {
+  const connected = new Promise<void>((resolve) => {
     node.mesh.on("peer", () => resolve());
     if (node.mesh.status().alive > 0) resolve();
   });
-  await withDeadline(met, ANSWER_MS_MAX, "joining").catch(async () => {
+  await withDeadline(connected, RESPONSE_TIMEOUT_MS, "joining").catch(async () => {
     await node.close();
-    throw new UserError("nobody is there to hear it: begin with hearsay chat --as alice");
+    throw new UserError(
+      "cannot send message: no peers found; start one with hearsay chat --as alice",
+    );
   });
 }
 
-export function transportOf({ bind, peer, keyFile, redis }: PlaceFlags): OpenTransport {
+export function transportOf({ bind, peer, keyFile, redis }: TransportFlags): OpenTransport {
   if (redis !== undefined) {
     return async (id, generation) => {
       const { url } = await findRedisWith(redis, () => {});
@@ -164,11 +167,11 @@ export function transportOf({ bind, peer, keyFile, redis }: PlaceFlags): OpenTra
         if ((error as NodeJS.ErrnoException).code !== "EADDRINUSE") throw error;
       }
     }
-    throw new UserError("cannot listen because no UDP port is free");
+    throw new UserError("cannot listen: no free UDP port");
   };
 }
 
-function addressesOf(text: string, before: readonly string[]): readonly string[] {
+function collectAddress(text: string, before: readonly string[]): readonly string[] {
   address(text);
   return [...before, text];
 }

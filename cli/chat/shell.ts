@@ -1,5 +1,5 @@
 /**
- * What one can type in `hearsay chat`: messages, and commands that begin with a slash.
+ * Handles `hearsay chat` input: messages and slash commands.
  *
  * @module
  */
@@ -11,7 +11,7 @@ import {
   type Presence,
   type Row,
 } from "../../apps/chat/core/view.ts";
-import { counted, listed, quote } from "../../robots/engine/format.ts";
+import { pluralize, formatList, quote } from "../../robots/engine/format.ts";
 import { describeRule } from "../../robots/faults/describe.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
 import type { ChatNode } from "../../apps/chat/chat_node.ts";
@@ -22,119 +22,120 @@ import { GOSSIP_MS } from "./open.ts";
 
 interface ShellCommand {
   readonly usage: string;
-  readonly what: string;
-  /** Returns lines to show. */
-  readonly perform: (args: readonly string[], shell: ChatShell) => string[] | Promise<string[]>;
+  readonly description: string;
+  /** Executes the input and returns the output lines. */
+  readonly execute: (args: readonly string[], shell: ChatShell) => string[] | Promise<string[]>;
 }
 
 export const CHAT_COMMANDS: Readonly<Record<string, ShellCommand>> = {
   who: {
     usage: "/who",
-    what: "who takes part, and what each still lacks",
-    perform: (_, { node }) => node.view().participants.map(presenceText),
+    description: "list participants and their missing message counts",
+    execute: (_, { node }) => node.view().participants.map(presenceText),
   },
   gaps: {
     usage: "/gaps",
-    what: "which messages are missing here",
-    perform(_, { node }) {
+    description: "list the messages you are missing",
+    execute(_, { node }) {
       const gaps = node.view().rows.filter((row): row is GapRow => row.kind === "gap");
-      return gaps.length > 0
-        ? gaps.map(gapText)
-        : ["nothing is missing, for all that is known here"];
+      return gaps.length > 0 ? gaps.map(gapText) : ["no known gaps"];
     },
   },
   order: {
     usage: `/order ${ORDERS.join("|")}`,
-    what: "the order in which messages are shown",
-    perform([order], shell) {
-      if (!ORDERS.includes(order as Order)) return [`use it as: /order ${ORDERS.join(" or ")}`];
+    description: "set the display order",
+    execute([order], shell) {
+      if (!ORDERS.includes(order as Order)) return [`usage: /order ${ORDERS.join("|")}`];
       shell.order = order as Order;
       return [];
     },
   },
   rewind: {
     usage: "/rewind N",
-    what: "show the chat as it was here N events ago; 0 returns",
-    perform([text = ""], shell) {
+    description: "show the chat as it was N events ago (0 resumes)",
+    execute([text = ""], shell) {
       const count = /^\d{1,9}$/.test(text) ? Number(text) : undefined;
-      if (count === undefined) return ["use it as: /rewind 10"];
+      if (count === undefined) return ["usage: /rewind N"];
       shell.until = count === 0 ? undefined : Math.max(0, shell.count - count);
       return [];
     },
   },
   faults: {
     usage: "/faults loss 0.3",
-    what: "lose messages of this node, or duplicate, delay-ms, corrupt, reorder; a plan file; none",
-    async perform(words, shell) {
+    description: "inject faults: loss, duplicate, delay-ms, corrupt, reorder, a plan file, or none",
+    async execute(words, shell) {
       const [first] = words;
       if (first === undefined)
-        return shell.faults.length > 0 ? [...shell.faults] : ["there are no faults"];
+        return shell.faults.length > 0 ? [...shell.faults] : ["no faults are active"];
       const isPlan = words.length === 1 && first !== "none";
       const plan = isPlan
         ? await readPlan(first)
-        : checkPlan({ rules: rulesOf(flagsOf(words), GOSSIP_MS) }, "cannot use these faults");
+        : checkPlan({ rules: rulesOf(flagsOf(words), GOSSIP_MS) }, "cannot apply faults");
       shell.node.setFaults(plan);
       return [];
     },
   },
   partition: {
     usage: "/partition [NAME...]",
-    what: "cut this node off from these, or from all",
-    perform(words, shell) {
+    description: "disconnect from the named peers (default: all)",
+    execute(words, shell) {
       const { node } = shell;
-      const cut = participantsIn(words, node.view().participants);
-      if (cut.some(({ id }) => id === node.mesh.id)) return ["nobody can be cut off from oneself"];
-      node.mesh.cutOff(cut.length === 0 ? "everybody" : cut.map(({ id }) => id));
-      shell.cut = cut.length === 0 ? ["everybody"] : cut.map(({ label }) => label);
+      const targets = participantsIn(words, node.view().participants);
+      if (targets.some(({ id }) => id === node.mesh.id))
+        return ["cannot partition a node from itself"];
+      node.mesh.partition(targets.length === 0 ? "all" : targets.map(({ id }) => id));
+      shell.partitioned = targets.length === 0 ? ["all peers"] : targets.map(({ label }) => label);
       return [];
     },
   },
   heal: {
     usage: "/heal",
-    what: "end faults and cuts",
-    perform(_, shell) {
+    description: "clear all faults and partitions",
+    execute(_, shell) {
       shell.node.setFaults({ rules: [] });
-      shell.node.mesh.cutOff([]);
-      shell.cut = [];
+      shell.node.mesh.partition([]);
+      shell.partitioned = [];
       return [];
     },
   },
   name: {
     usage: "/name NAME",
-    what: "take another name",
-    perform: (words, shell) => shell.tell({ kind: "rename", name: words.join(" ") }),
+    description: "change your display name",
+    execute: (words, shell) => shell.submit({ kind: "rename", name: words.join(" ") }),
   },
   help: {
     usage: "/help",
-    what: "show this",
-    perform: () => [
-      ...Object.values(CHAT_COMMANDS).map(({ usage, what }) => `${usage.padEnd(30)} ${what}`),
-      `${"/quit".padEnd(30)} leave`,
+    description: "show this help",
+    execute: () => [
+      ...Object.values(CHAT_COMMANDS).map(
+        ({ usage, description }) => `${usage.padEnd(30)} ${description}`,
+      ),
+      `${"/quit".padEnd(30)} leave the chat`,
     ],
   },
 };
 
 type GapRow = Extract<Row, { kind: "gap" }>;
 
-/** Carries out what is typed, and remembers how the chat is looked at. */
+/** Executes input lines and holds the view settings. */
 export class ChatShell {
   readonly node: ChatNode;
   order: Order = "causal";
-  /** So many events are shown, as they arrived; undefined: all. */
+  /** Number of events to show while rewound; `undefined` shows all. */
   until: number | undefined;
-  cut: readonly string[] = [];
+  partitioned: readonly string[] = [];
 
   constructor(node: ChatNode) {
     this.node = node;
   }
 
-  /** @param last Rows that are needed. */
+  /** @param last Number of trailing rows needed. */
   view(last: number): ChatView {
     const { order, until = Infinity } = this;
     return this.node.view({ order, until, last });
   }
 
-  /** Events that have arrived. */
+  /** Number of events received. */
   get count(): number {
     return this.node.chat.conversation.events.length;
   }
@@ -143,65 +144,67 @@ export class ChatShell {
     return this.node.faults.rules.map(describeRule);
   }
 
-  /** What is out of the ordinary. */
+  /** Status lines for non-default view settings, partitions and faults. */
   get mode(): string[] {
     return [
       ...(this.order === "causal" ? [] : [`by ${this.order}`]),
       ...(this.until === undefined
         ? []
-        : [`as it was ${counted(this.count - this.until, "event")} ago`]),
-      ...(this.cut.length === 0 ? [] : [`cut off from ${listed(this.cut)}`]),
+        : [`rewound by ${pluralize(this.count - this.until, "event")}`]),
+      ...(this.partitioned.length === 0
+        ? []
+        : [`partitioned from ${formatList(this.partitioned)}`]),
       ...this.faults,
     ];
   }
 
-  /** Returns lines to show. */
-  async perform(line: string): Promise<string[]> {
+  /** Executes the input and returns the output lines. */
+  async execute(line: string): Promise<string[]> {
     if (line.trim() === "") return [];
-    if (!line.trimStart().startsWith("/")) return this.tell({ kind: "say", text: line });
+    if (!line.trimStart().startsWith("/")) return this.submit({ kind: "say", text: line });
     const [name = "", ...args] = line.trim().slice(1).split(/\s+/);
     const command = Object.hasOwn(CHAT_COMMANDS, name) ? CHAT_COMMANDS[name] : undefined;
-    if (command === undefined) return [`there is no command /${name}: /help shows all of them`];
+    if (command === undefined) return [`unknown command /${name}; see /help`];
     try {
-      return await command.perform(args, this);
+      return await command.execute(args, this);
     } catch (error) {
       if (error instanceof UserError) return [error.message];
       throw error;
     }
   }
 
-  async tell(command: Command): Promise<string[]> {
-    const decision = await this.node.perform(command);
+  async submit(command: Command): Promise<string[]> {
+    const decision = await this.node.execute(command);
     return decision.kind === "refused" ? [decision.reason] : [];
   }
 }
 
-/** Names may have spaces, so the longest one that fits is meant. */
+/** Resolves words to participants. Names can contain spaces, so the longest match wins. */
 function participantsIn(words: readonly string[], all: readonly Presence[]): Presence[] {
   const found: Presence[] = [];
   for (let rest = words; rest.length > 0;) {
-    const fits = ({ label }: Presence): boolean => `${rest.join(" ")} `.startsWith(`${label} `);
-    const [longest] = all.filter(fits).sort((a, b) => b.label.length - a.label.length);
+    const matches = ({ label }: Presence): boolean => `${rest.join(" ")} `.startsWith(`${label} `);
+    const [longest] = all.filter(matches).sort((a, b) => b.label.length - a.label.length);
     if (longest === undefined)
-      throw new UserError(`there is no ${quote(rest.join(" "))}: /who shows all`);
+      throw new UserError(`unknown participant ${quote(rest.join(" "))}; see /who`);
     found.push(longest);
     rest = rest.slice(longest.label.split(" ").length);
   }
   return found;
 }
 
-/** `loss 0.3 delay-ms 50` as flags would have it. */
+/** Parses words such as `loss 0.3 delay-ms 50` like the equivalent command-line flags. */
 function flagsOf(words: readonly string[]): FaultFlags {
   const flags: Record<string, unknown> = {};
   for (let i = 0; i < words.length && words[0] !== "none"; i += 2) {
     const [name, value = ""] = words.slice(i);
     const option = faultOptions().find((each) => each.name() === name);
     if (option === undefined)
-      throw new UserError(`there is no fault ${quote(name)}: try /faults loss 0.3`);
+      throw new UserError(`unknown fault ${quote(name)}; try /faults loss 0.3`);
     try {
       flags[option.attributeName()] = option.parseArg!(value, undefined);
     } catch (error) {
-      throw new UserError(`cannot use ${name} ${value}: ${(error as Error).message}`);
+      throw new UserError(`invalid ${name} value ${value}: ${(error as Error).message}`);
     }
   }
   return flags;

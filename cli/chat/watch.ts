@@ -7,29 +7,29 @@ import { Command } from "commander";
 import { Moderator } from "../../apps/chat/core/moderation/moderator.ts";
 import { ChatNode } from "../../apps/chat/chat_node.ts";
 import { serveChat } from "../../apps/chat/chat_page.ts";
-import { complain, type PlaceFlags, transportOf, withPlaceOptions } from "./open.ts";
+import { printWarning, type TransportFlags, transportOf, withTransportOptions } from "./open.ts";
 import { addressOption, portOption, untilSignal } from "../shared/serve.ts";
 
-interface Flags extends PlaceFlags {
+interface Flags extends TransportFlags {
   readonly port: number;
   readonly host: string;
 }
 
 export function chatWatchCommand(): Command {
-  return withPlaceOptions(new Command("watch"))
-    .description("Show in the browser who has what, and what each one lacks, until Ctrl-C.")
+  return withTransportOptions(new Command("watch"))
+    .description("Serve a live page showing which participants have received each message.")
     .addOption(portOption())
     .addOption(addressOption())
-    .action(perform);
+    .action(watch);
 }
 
-async function perform(flags: Flags): Promise<void> {
-  // It hears everything and never joins, so nobody sees it.
+async function watch(flags: Flags): Promise<void> {
+  // The watcher receives all events but never joins, so participants do not see it.
   const node = await ChatNode.open({
     open: transportOf(flags),
     moderator: () => new Moderator(),
-    note: complain,
-    changed: () => {},
+    onNotice: printWarning,
+    onChange: () => {},
   });
   try {
     await untilSignal(await serveChat(node, flags.port, flags.host), "live");

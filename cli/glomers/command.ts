@@ -1,5 +1,5 @@
 /**
- * `hearsay glomers`: every challenge with its reference's command, and one table.
+ * `hearsay glomers`: runs every challenge with its official settings and prints a summary table.
  *
  * @module
  */
@@ -8,11 +8,11 @@ import { ROWS } from "../../coordinator/workbench/challenges/rows.ts";
 import { FAULT_KINDS } from "../../coordinator/workbench/plan.ts";
 import type { GlomersFlags } from "./report.ts";
 import { jsonOption } from "../shared/shared_options.ts";
-import { deliveryOption, listOfFaults, seconds, strictOption } from "../workbench/command.ts";
-import { rate, wholeNumber } from "../shared/values.ts";
+import { deliveryOption, parseFaultList, seconds, strictOption } from "../workbench/command.ts";
+import { rate, integerInRange } from "../shared/values.ts";
 
-/** Maelstrom's command is the reference's, and Maelstrom has none of these. */
-const NOT_MAELSTROMS = [
+/** Options that do not apply to the official Maelstrom commands. */
+const WORKBENCH_ONLY_OPTIONS = [
   "virtual",
   "strict",
   "compat",
@@ -31,29 +31,37 @@ const SEEDS_MAX = 1_000_000;
 export function glomersCommand(): Command {
   const faults = FAULT_KINDS.join(", ");
   return new Command("glomers")
-    .description("Run all challenges of the Gossip Glomers, each as its reference runs it.")
-    .option("--only <rows>", "a list of rows: 3d,3e or 3*", listOfNames)
-    .option("--virtual", "in virtual time, in this process: done in moments")
+    .description("Run the Gossip Glomers challenges with their official settings.")
+    .option("--only <rows>", "rows to run, such as 3d,3e or 3*", parseNames)
+    .option("--virtual", "run in-process in virtual time (much faster)")
     .addOption(strictOption())
-    .option("--compat", "judge as Maelstrom does (the default)")
-    .option("--seeds <n>", "how many seeds of each row", wholeNumber(1, SEEDS_MAX), 1)
-    .option("--seed <n>", "the first of them (default: random)", wholeNumber(0, 2 ** 52))
+    .option("--compat", "use Maelstrom-compatible checks (default)")
+    .option("--seeds <n>", "number of seeds per row", integerInRange(1, SEEDS_MAX), 1)
+    .option("--seed <n>", "first seed (default: random)", integerInRange(0, 2 ** 52))
     .addOption(deliveryOption("maelstrom"))
     .addOption(
-      new Option("--nemesis <faults>", `more faults: a list of ${faults}`)
-        .argParser(listOfFaults)
+      new Option("--nemesis <faults>", `extra faults, comma-separated: ${faults}`)
+        .argParser(parseFaultList)
         .default([], "none"),
     )
-    .option("--nemesis-interval <s>", "mean pause between its steps (default: 10)", seconds)
-    .option("--loss <share>", "share of messages between nodes that are lost", rate, 0)
-    .option("--duplicate <share>", "share of messages between nodes that arrive twice", rate, 0)
-    .option("--store <folder>", "where the results go; in virtual time those of failures", "store")
-    .option("--no-store", "write no results")
+    .option(
+      "--nemesis-interval <s>",
+      "mean interval between nemesis actions (default: 10)",
+      seconds,
+    )
+    .option("--loss <rate>", "fraction of inter-node messages to drop", rate, 0)
+    .option("--duplicate <rate>", "fraction of inter-node messages to duplicate", rate, 0)
+    .option(
+      "--store <directory>",
+      "results directory; with --virtual, only failures are stored",
+      "store",
+    )
+    .option("--no-store", "do not store results")
     .addOption(
       new Option(
         "--print-maelstrom",
-        "run nothing; print the command of each row for Maelstrom itself",
-      ).conflicts(NOT_MAELSTROMS),
+        "print each row's Maelstrom command instead of running it",
+      ).conflicts(WORKBENCH_ONLY_OPTIONS),
     )
     .addOption(jsonOption())
     .addHelpText(
@@ -63,20 +71,20 @@ Rows:
 ${rowLines()}
 
 Examples:
-  hearsay glomers                                  all of them, in real time: some nine minutes
+  hearsay glomers                                  all rows in real time (about nine minutes)
   hearsay glomers --virtual --strict --seeds 20    in virtual time, with 20 seeds each
-  hearsay glomers --only 3d,3e                     two of them
+  hearsay glomers --only 3d,3e                     selected rows
   hearsay glomers --only "6*" --virtual --nemesis partition,pause --loss 0.1 --duplicate 0.1
-  hearsay glomers --only 3d --print-maelstrom      how to run it under Maelstrom itself
+  hearsay glomers --only 3d --print-maelstrom      print the Maelstrom command
 
-Faults that are asked for are added to every row that promises to survive them. Targets, such as
-messages per operation, are those of a good network: with added faults they do not apply.
-Exit code: 0 every row is valid and met its target, 1 one did not or its program is missing, 2 unknown
-or wrong usage, 130 interrupted.`,
+Extra faults are added to every row that tolerates them. Performance targets, such as
+messages per operation, are not checked when extra faults are added.
+Exit codes: 0 all rows passed, 1 a row failed or its program is missing, 2 unknown verdict
+or usage error, 130 interrupted.`,
     )
     .action(async (flags: GlomersFlags) => {
-      const { performGlomers } = await import("./run.ts");
-      process.exitCode = await performGlomers(flags);
+      const { runGlomers } = await import("./run.ts");
+      process.exitCode = await runGlomers(flags);
     });
 }
 
@@ -85,6 +93,6 @@ function rowLines(): string {
   return ROWS.map(({ id, title, flags }) => `  ${id.padEnd(width)}  ${title}: ${flags}`).join("\n");
 }
 
-function listOfNames(text: string): string[] {
+function parseNames(text: string): string[] {
   return text.split(",").map((each) => each.trim());
 }

@@ -1,10 +1,11 @@
 /**
- * Runs the rows of the matrix, one after the other, one seed after the other, with progress.
+ * Runs challenge rows and their seeds sequentially and reports progress.
  *
  * @module
  */
 import { Console } from "node:console";
 import { join } from "node:path";
+import { PACKAGE_ROOT } from "../../robots/platform/paths.ts";
 import type { NamedProgram } from "../../apps/glomers/programs.ts";
 import { faultsOf } from "../../coordinator/workbench/challenges/fault_scenario.ts";
 import type { Challenge } from "../../coordinator/workbench/challenges/challenge.ts";
@@ -14,24 +15,24 @@ import {
   type ChallengeResult,
 } from "../../coordinator/workbench/challenges/challenge_result.ts";
 import type { ProgressView } from "../../coordinator/ui/terminal/progress.ts";
-import { RECOVERY_MS } from "../../coordinator/workbench/run/conduct.ts";
+import { RECOVERY_MS } from "../../coordinator/workbench/run/execute.ts";
 import { testInVirtualTime } from "../../coordinator/workbench/run/run_test.ts";
 import type { TestPlan } from "../../coordinator/workbench/plan.ts";
 import { workloadOf } from "../../coordinator/workbench/workloads/registry.ts";
 import { planOfRow } from "./plan.ts";
-import { repeating, type SeededFlags } from "./report.ts";
+import { rerunCommand, type SeededFlags } from "./report.ts";
 import {
-  keepNothing,
-  keepOne,
-  type Kept,
-  type OneOptions,
+  runWithoutSaving,
+  runAndSave,
+  type SingleRunResult,
+  type SingleRunOptions,
   withProgress,
-} from "../workbench/one.ts";
+} from "../workbench/single_run.ts";
 import { type Target, targetOf } from "../workbench/target.ts";
 
-const HEARSAY = join(import.meta.dirname, "../../bin/hearsay.mjs");
+const HEARSAY = join(PACKAGE_ROOT, "bin/hearsay.mjs");
 
-const NOT_THERE = "is not there: apps/glomers/programs.ts has no program of that name";
+const NOT_REGISTERED = "is not registered in apps/glomers/programs.ts";
 
 export type Programs = Readonly<Record<string, NamedProgram>>;
 
@@ -42,10 +43,10 @@ export class Matrix {
   readonly #progress: ProgressView;
   readonly #startedMs = performance.now();
   #totalS = 0;
-  /** Of the tests that came to an end. */
+  /** Planned seconds of the completed tests. */
   #doneS = 0;
-  /** The last test. */
-  last: Kept | undefined;
+  /** Result of the most recent test. */
+  last: SingleRunResult | undefined;
 
   constructor(flags: SeededFlags, programs: Programs, signal: AbortSignal, progress: ProgressView) {
     this.#flags = flags;
@@ -60,15 +61,15 @@ export class Matrix {
     for (const { row, plan } of planned)
       if (this.#has(row)) this.#totalS += secondsOf(plan) * seeds;
     const results: ChallengeResult[] = [];
-    for (const { row, plan } of planned) results.push(await this.#row(row, plan));
+    for (const { row, plan } of planned) results.push(await this.#runRow(row, plan));
     return results;
   }
 
-  async #row(row: Challenge, plan: TestPlan): Promise<ChallengeResult> {
+  async #runRow(row: Challenge, plan: TestPlan): Promise<ChallengeResult> {
     const done: SeedResult[] = [];
     const { seed: first, seeds } = this.#flags;
     const result = { row, faults: faultsOf(plan), missing: undefined, seeds, done };
-    if (!this.#has(row)) return { ...result, missing: `${row.program} ${NOT_THERE}` };
+    if (!this.#has(row)) return { ...result, missing: `${row.program} ${NOT_REGISTERED}` };
     if (this.#signal.aborted) return result;
     let target: Target;
     try {
@@ -76,43 +77,46 @@ export class Matrix {
     } catch (error) {
       return { ...result, missing: `${row.program} cannot be loaded: ${(error as Error).message}` };
     }
-    // One after the other: tests in real time would disturb each other.
+    // Run sequentially, because concurrent real-time tests would affect each other's timing.
     for (let n = 0; n < seeds; n++) {
       const seed = String(first + n);
-      const kept = await this.#seed(row, target, { ...plan, seed });
+      const run = await this.#runSeed(row, target, { ...plan, seed });
       if (this.#signal.aborted) break;
       this.#doneS += secondsOf(plan);
-      done.push(seedResult(kept.tested.outcome, kept.directory));
-      this.last = kept;
+      done.push(seedResult(run.tested.outcome, run.directory));
+      this.last = run;
     }
     return result;
   }
 
-  /** In this process and virtual time, or processes of `hearsay node` in real time. */
+  /**
+   * Creates the test target: in-process for virtual time, or `hearsay node` processes for real
+   * time.
+   */
   async #target(name: string): Promise<Target> {
-    // The same Node for all: 25 processes start at once, and none should search for another one.
+    // Reuse the current Node binary, so that 25 starting processes do not each search for one.
     if (this.#flags.virtual !== true) return targetOf({ bin: process.execPath });
-    // stdout is for the table, whatever a program prints.
+    // Redirect program output to stderr, since stdout is reserved for the table.
     globalThis.console = new Console(process.stderr);
     const program = await this.#programs[name]!.load();
     return { name, program, run: (options) => testInVirtualTime({ ...options, program }) };
   }
 
-  #seed(row: Challenge, target: Target, plan: TestPlan): Promise<Kept> {
+  #runSeed(row: Challenge, target: Target, plan: TestPlan): Promise<SingleRunResult> {
     const { store } = this.#flags;
     const isReal = target.program === undefined;
     const args = isReal ? [HEARSAY, "node", row.program, "--", ...plan.args] : plan.args;
-    const show = (seconds: number): void => this.#show(row, plan.seed, seconds);
+    const show = (seconds: number): void => this.#showProgress(row, plan.seed, seconds);
     return withProgress(target, show, async (progress) => {
       const signal = this.#signal;
-      const options: OneOptions = { target, plan: { ...plan, args }, signal, progress };
-      if (store === false) return keepNothing(options);
-      const keep = (): Promise<Kept> =>
-        keepOne(options, store, repeating(this.#flags, row, plan.seed));
-      if (isReal) return keep();
-      // In virtual time a test can be repeated, so only failures are kept.
-      const kept = await keepNothing(options);
-      return kept.tested.outcome.valid === true || signal.aborted ? kept : keep();
+      const options: SingleRunOptions = { target, plan: { ...plan, args }, signal, progress };
+      if (store === false) return runWithoutSaving(options);
+      const runWithStore = (): Promise<SingleRunResult> =>
+        runAndSave(options, store, rerunCommand(this.#flags, row, plan.seed));
+      if (isReal) return runWithStore();
+      // Virtual-time tests are deterministic, so rerun with storage enabled only after a failure.
+      const run = await runWithoutSaving(options);
+      return run.tested.outcome.valid === true || signal.aborted ? run : runWithStore();
     });
   }
 
@@ -120,7 +124,7 @@ export class Matrix {
     return Object.hasOwn(this.#programs, program);
   }
 
-  #show({ id }: Challenge, seed: string, seconds: number): void {
+  #showProgress({ id }: Challenge, seed: string, seconds: number): void {
     const total = Math.ceil(this.#totalS);
     this.#progress.show({
       done: Math.min(Math.floor(this.#doneS + seconds), total),
@@ -132,7 +136,7 @@ export class Matrix {
   }
 }
 
-/** How long a test takes by its own clock, without its start and the final reads. */
+/** Returns a test's planned duration in seconds, excluding startup and final reads. */
 function secondsOf(plan: TestPlan): number {
   const recoveryMs = workloadOf(plan).finalSource === undefined ? 0 : RECOVERY_MS;
   return (plan.timeLimitMs + recoveryMs) / 1000;

@@ -1,5 +1,5 @@
 /**
- * The matrix as a table, or as one JSON object.
+ * Formats challenge results as a table or a JSON object.
  *
  * @module
  */
@@ -11,8 +11,8 @@ import {
   worstFigures,
 } from "../../coordinator/workbench/challenges/challenge_result.ts";
 import type { Challenge } from "../../coordinator/workbench/challenges/challenge.ts";
-import { counted, percent } from "../../robots/engine/format.ts";
-import { clipped, figure, msOf } from "../../coordinator/workbench/words.ts";
+import { pluralize, percent } from "../../robots/engine/format.ts";
+import { clip, formatMetric, msOf } from "../../coordinator/workbench/format.ts";
 import type { RowRequest } from "./plan.ts";
 import {
   type Cell,
@@ -27,20 +27,20 @@ export interface GlomersFlags extends RowRequest {
   readonly seeds: number;
   readonly seed?: number;
   readonly only?: readonly string[];
-  /** `false`: keep nothing. */
+  /** Results directory, or `false` to store nothing. */
   readonly store: string | false;
   readonly printMaelstrom?: boolean;
   readonly json?: boolean;
 }
 
-/** With the first seed decided. */
+/** Flags with the first seed resolved. */
 export type SeededFlags = GlomersFlags & { readonly seed: number };
 
-/** Shown of an anomaly. */
-const COMPLAINT_COLUMNS = 200;
+/** Maximum width of a problem description. */
+const PROBLEM_COLUMNS = 200;
 
-/** The command that repeats the test of a row with a seed. */
-export function repeating(
+/** Returns the command that reruns a row with the given seed. */
+export function rerunCommand(
   flags: GlomersFlags,
   { id }: Pick<Challenge, "id">,
   seed: string,
@@ -57,18 +57,18 @@ export function repeating(
   return parts.join(" ");
 }
 
-/** The command that runs what an interruption has left; undefined when nothing is left. */
-export function goingOn(
+/** Returns the command that runs the unfinished rows, or `undefined` if all have finished. */
+export function resumeCommand(
   results: readonly ChallengeResult[],
   flags: SeededFlags,
 ): string | undefined {
-  const left = results.filter(
+  const unfinished = results.filter(
     ({ missing, done }) => missing === undefined && done.length < flags.seeds,
   );
-  if (left.length === 0) return undefined;
-  const id = left.map(({ row }) => row.id).join(",");
+  if (unfinished.length === 0) return undefined;
+  const id = unfinished.map(({ row }) => row.id).join(",");
   const seeds = flags.seeds === 1 ? "" : ` --seeds ${flags.seeds}`;
-  return `${repeating(flags, { id }, String(flags.seed))}${seeds}`;
+  return `${rerunCommand(flags, { id }, String(flags.seed))}${seeds}`;
 }
 
 export function reportGlomers(
@@ -95,9 +95,9 @@ function headOf(
   { seeds, seed, virtual, strict }: SeededFlags,
 ): string {
   const time = virtual === true ? "virtual" : "real";
-  const drawn = seeds === 1 ? `seed ${seed}` : `seeds ${seed} to ${seed + seeds - 1}`;
-  const judged = strict === true ? "strict" : "compat";
-  return `${counted(results.length, "row")} in ${time} time, ${drawn}, judged ${judged}`;
+  const seedText = seeds === 1 ? `seed ${seed}` : `seeds ${seed} to ${seed + seeds - 1}`;
+  const mode = strict === true ? "strict" : "compat";
+  return `${pluralize(results.length, "row")} in ${time} time, ${seedText}, ${mode} checks`;
 }
 
 function tableOf(
@@ -125,22 +125,22 @@ function tableOf(
       row.title,
       verdictCell(result),
       ...(isSweep ? [`${passedOf(done)}/${flags.seeds}`] : []),
-      shown(msgsPerOp, figure),
-      shown(medianMs, msOf),
-      shown(maxMs, msOf),
-      shown(availability, percent),
+      formatOptional(msgsPerOp, formatMetric),
+      formatOptional(medianMs, msOf),
+      formatOptional(maxMs, msOf),
+      formatOptional(availability, percent),
       faults,
     ];
   });
-  const note = isSweep ? ["Each figure is the worst of its row's seeds."] : [];
+  const note = isSweep ? ["Each metric is the worst value across the row's seeds."] : [];
   return [...table(columns, rows, stream), ...note];
 }
 
-function shown(value: number | undefined, told: (value: number) => string): string {
-  return value === undefined ? "-" : told(value);
+function formatOptional(value: number | undefined, format: (value: number) => string): string {
+  return value === undefined ? "-" : format(value);
 }
 
-const LOOKS: readonly (readonly [what: string, style: TableStyle])[] = [
+const VERDICT_STYLES: readonly (readonly [what: string, style: TableStyle])[] = [
   ["valid", "green"],
   ["invalid", "red"],
   ["missing", "red"],
@@ -150,7 +150,7 @@ const LOOKS: readonly (readonly [what: string, style: TableStyle])[] = [
 
 function verdictCell(result: ChallengeResult): Cell {
   const text = verdictWord(result);
-  const [, style] = LOOKS.find(([what]) => what === text)!;
+  const [, style] = VERDICT_STYLES.find(([what]) => what === text)!;
   return { text, style };
 }
 
@@ -161,28 +161,28 @@ function verdictWord(result: ChallengeResult): string {
   return verdict ? "valid" : "invalid";
 }
 
-/** What is wrong with a row, of the first seed with which it is; nothing when all is well. */
+/** Describes a row's first failing seed. Returns no lines if the row passed. */
 function failureLines(result: ChallengeResult, flags: SeededFlags): string[] {
   const { row, missing, done } = result;
-  if (missing !== undefined) return [`${row.id}: ${clipped(missing, COMPLAINT_COLUMNS)}`];
-  const bad = firstBad(done);
-  if (bad === undefined) return [];
-  const { complaint, directory, seed } = bad;
-  const what = complaint === undefined ? "" : clipped(complaint.what, COMPLAINT_COLUMNS);
-  const lines = [`${row.id}, seed ${seed}: ${complaint?.anomaly ?? "unknown"}: ${what}`];
-  lines.push(`  again: ${repeating(flags, row, seed)}`);
+  if (missing !== undefined) return [`${row.id}: ${clip(missing, PROBLEM_COLUMNS)}`];
+  const failure = firstFailure(done);
+  if (failure === undefined) return [];
+  const { problem, directory, seed } = failure;
+  const what = problem === undefined ? "" : clip(problem.what, PROBLEM_COLUMNS);
+  const lines = [`${row.id}, seed ${seed}: ${problem?.anomaly ?? "unknown"}: ${what}`];
+  lines.push(`  rerun: ${rerunCommand(flags, row, seed)}`);
   if (directory !== undefined) lines.push(`  files: ${directory}`);
   return lines;
 }
 
-/** A failure says more than an unknown verdict. */
-function firstBad(done: readonly SeedResult[]): SeedResult | undefined {
+/** Returns the first invalid seed, or else the first with an unknown verdict. */
+function firstFailure(done: readonly SeedResult[]): SeedResult | undefined {
   return done.find(({ valid }) => valid === false) ?? done.find(({ valid }) => valid !== true);
 }
 
 function summaryOf(results: readonly ChallengeResult[], stream: NodeJS.WritableStream): string {
   const passed = results.filter((result) => verdictOf(result) === true).length;
-  const text = `${passed} of ${counted(results.length, "row")} passed`;
+  const text = `${passed} of ${pluralize(results.length, "row")} passed`;
   return styled(passed === results.length ? "green" : "red", text, stream);
 }
 
@@ -217,13 +217,13 @@ function asJson(results: readonly ChallengeResult[], flags: SeededFlags): object
           "max-ms": maxMs ?? null,
           availability: availability ?? null,
         },
-        failed: failed.map(({ seed, valid, complaint, directory }) => ({
+        failed: failed.map(({ seed, valid, problem, directory }) => ({
           seed,
           "valid?": valid,
-          anomaly: complaint?.anomaly ?? null,
-          what: complaint?.what ?? null,
+          anomaly: problem?.anomaly ?? null,
+          what: problem?.what ?? null,
           directory: directory ?? null,
-          again: repeating(flags, row, seed),
+          again: rerunCommand(flags, row, seed),
         })),
       };
     }),

@@ -1,5 +1,5 @@
 /**
- * `hearsay mesh ID PORT`: a node of a mesh on the command line, to type at or to send lines to.
+ * `hearsay mesh ID PORT`: runs a mesh node that reads commands from a terminal or a pipe.
  *
  * @module
  */
@@ -13,12 +13,14 @@ import { DeadlineExceeded, withDeadline } from "../../robots/platform/deadline.t
 import { UserError } from "../../robots/platform/user_error.ts";
 import { readKeys } from "../shared/key_file.ts";
 import { listenProblem } from "../shared/listen_problem.ts";
-import { answerTo, completionsOf, keyText, textOf } from "./shell.ts";
+import { executeLine, completionsOf, formatKey, formatValue } from "./shell.ts";
 import { onSignals } from "../shared/signals.ts";
-import { PORT_MAX, rate, wholeNumber } from "../shared/values.ts";
+import { PORT_MAX, rate, integerInRange } from "../shared/values.ts";
 
-/** For another node to answer, which takes milliseconds where there is one. */
-const ANSWER_MS_MAX = 5000;
+/**
+ * Time to wait for a peer when joining or flushing. A running peer responds within milliseconds.
+ */
+const PEER_TIMEOUT_MS = 5000;
 
 interface Flags {
   readonly bind: string;
@@ -29,38 +31,42 @@ interface Flags {
 }
 
 export function meshCommand(): Command {
-  const port = wholeNumber(0, PORT_MAX);
+  const port = integerInRange(0, PORT_MAX);
   return new Command("mesh")
-    .description("Join a mesh of nodes that share keys, and type at it.")
-    .argument("<id>", "the name of this node", nodeId)
-    .argument("<port>", "its UDP port", port)
-    .argument("[bootstrap-host]", "where another node is")
-    .argument("[bootstrap-port]", "its port", port)
-    .addOption(new Option("--bind <host>", "address to listen at").default("127.0.0.1"))
-    .addOption(new Option("--dir <folder>", "keep the state there (default: in memory)"))
-    .addOption(new Option("--key-file <file>", "encrypt with the key in this file, one a line"))
-    .addOption(new Option("--loss <rate>", "lose this share of all datagrams").argParser(rate))
-    .option("--json", "print a line of JSON for each answer and each event")
+    .description("Run a node of a replicated key-value store with an interactive shell.")
+    .argument("<id>", "unique node ID", nodeId)
+    .argument("<port>", "UDP port to listen on", port)
+    .argument("[bootstrap-host]", "host of a seed peer")
+    .argument("[bootstrap-port]", "UDP port of the seed peer", port)
+    .addOption(new Option("--bind <host>", "address to listen on").default("127.0.0.1"))
+    .addOption(
+      new Option("--dir <directory>", "directory for persistent state (default: in memory)"),
+    )
+    .addOption(new Option("--key-file <file>", "file with encryption keys, one per line"))
+    .addOption(
+      new Option("--loss <rate>", "fraction of outgoing datagrams to drop").argParser(rate),
+    )
+    .option("--json", "print responses and events as JSON lines")
     .addHelpText(
       "after",
       `
 Examples, in two terminals:
-  hearsay mesh a 5001                          > set greeting hello
-  hearsay mesh b 5002 localhost 5001           > get greeting
+  hearsay mesh a 5001                          > set message hello
+  hearsay mesh b 5002 localhost 5001           > get message
   echo "set x 1" | hearsay mesh c 5003 localhost 5001 --json
 
-Any address but loopback needs --key-file: the same key at every node. To change it while they run, add the new
-one as the last line and type keys at every node; make it the first line there; then remove the old one.`,
+Non-loopback addresses require --key-file, with the same key on every node. To rotate it, append the new key
+to the file, move it to the first line, then remove the old key. Run "keys" on every node after each step.`,
     )
-    .action(perform);
+    .action(runNode);
 }
 
 function nodeId(text: string): string {
   if (isRobotId(text)) return text;
-  throw new InvalidArgumentError('A name must be 1 to 64 letters, digits, "_", "." or "-".');
+  throw new InvalidArgumentError('The ID must be 1 to 64 letters, digits, "_", "." or "-".');
 }
 
-async function perform(
+async function runNode(
   id: string,
   port: number,
   host: string | undefined,
@@ -68,7 +74,7 @@ async function perform(
   flags: Flags,
 ): Promise<void> {
   if (host !== undefined && bootstrapPort === undefined)
-    throw new UserError(`cannot join through ${host} because its port is missing`, 2);
+    throw new UserError(`cannot join through ${host}: missing bootstrap port`, 2);
   const options: MeshOptions = {
     id,
     bind: { host: flags.bind, port },
@@ -81,59 +87,61 @@ async function perform(
     throw listenProblem(error, `${flags.bind}:${port}`);
   });
   let hasWritten = false;
-  mesh.on("change", ({ by }) => (hasWritten ||= by === id));
+  mesh.on("change", ({ origin }) => (hasWritten ||= origin === id));
   let prompt: Prompt | undefined;
-  let isOver = false;
-  mesh.on("ended", ({ message }) => {
-    complain(message);
-    isOver = true;
+  let hasNameConflict = false;
+  mesh.on("nameConflict", ({ message }) => {
+    reportError(message);
+    hasNameConflict = true;
     prompt?.close();
   });
   const joined = host === undefined ? undefined : join(mesh, `${host}:${bootstrapPort}`);
-  // Lines that come from a program are about what the others hold.
-  if (!isTyped(flags)) await joined;
-  if (isOver) return;
+  // Scripted commands expect to see the cluster's data, so wait for the initial sync.
+  if (!isInteractive(flags)) await joined;
+  if (hasNameConflict) return;
   prompt = new Prompt(mesh, flags);
-  const forget = onSignals(() => prompt.close());
+  const removeSignalHandlers = onSignals(() => prompt.close());
   await prompt.ended;
-  forget();
-  if (!isOver && hasWritten && (joined !== undefined || mesh.status().alive > 0))
-    await handOn(mesh);
+  removeSignalHandlers();
+  if (!hasNameConflict && hasWritten && (joined !== undefined || mesh.status().alive > 0))
+    await flushWrites(mesh);
   await mesh.close();
 }
 
-function isTyped({ json = false }: Flags): boolean {
+function isInteractive({ json = false }: Flags): boolean {
   return process.stdin.isTTY && !json;
 }
 
-/** Waits until the mesh is joined, or says that nobody answers. */
+/** Waits for the initial sync and reports an error if the seed peer does not respond. */
 async function join(mesh: Mesh, address: string): Promise<void> {
-  await withDeadline(mesh.joined(), ANSWER_MS_MAX, "joining").catch((error: unknown) => {
+  await withDeadline(mesh.joined(), PEER_TIMEOUT_MS, "joining").catch((error: unknown) => {
     if (error instanceof DeadlineExceeded && mesh.status().alive === 0)
-      complain(`nobody answers at ${address}: is a node there, with the same key?`);
+      reportError(
+        `no response from ${address}: check that a node is running there with the same key`,
+      );
   });
 }
 
-/** What was written last may be on its way. */
-async function handOn(mesh: Mesh): Promise<void> {
-  await withDeadline(mesh.flush(), ANSWER_MS_MAX, "flush").catch(() =>
-    complain("what was written last may be lost: no other node has confirmed it"),
+/** Flushes writes that may still be in flight before the process exits. */
+async function flushWrites(mesh: Mesh): Promise<void> {
+  await withDeadline(mesh.flush(), PEER_TIMEOUT_MS, "flush").catch(() =>
+    reportError("recent writes may be lost: no peer acknowledged them"),
   );
 }
 
-function complain(problem: string): void {
+function reportError(problem: string): void {
   process.stderr.write(`hearsay: ${problem}\n`);
   process.exitCode = 1;
 }
 
-/** Reads lines and prints what comes of them; changes appear above the line that is being typed. */
+/** The read-eval-print loop. Events are printed above the line being edited. */
 class Prompt {
   readonly ended: Promise<void>;
   readonly #mesh: Mesh;
   readonly #json: boolean;
   readonly #keyFile: string | undefined;
-  /** By somebody at a terminal. */
-  readonly #isTyped: boolean;
+  /** Whether input comes from a user at a terminal. */
+  readonly #isInteractive: boolean;
   readonly #lines: Interface;
   #unwatch: (() => void) | undefined;
 
@@ -141,56 +149,63 @@ class Prompt {
     this.#mesh = mesh;
     this.#json = flags.json ?? false;
     this.#keyFile = flags.keyFile;
-    this.#isTyped = isTyped(flags);
+    this.#isInteractive = isInteractive(flags);
     this.#lines = createInterface({
       input: process.stdin,
-      output: this.#isTyped ? process.stdout : undefined,
+      output: this.#isInteractive ? process.stdout : undefined,
       prompt: `${mesh.id}> `,
       completer: (line: string) => [completionsOf(line), line],
     });
     this.ended = new Promise((resolve) => this.#lines.on("close", resolve));
-    this.#lines.on("line", (line) => this.#perform(line));
-    mesh.on("peer", ({ kind, id }) => this.#show([`${id} has ${kind}`], { peer: id, kind }));
-    if (this.#isTyped)
-      this.#show([`${mesh.id} listens at ${mesh.status().address}; help shows what to type`], null);
+    this.#lines.on("line", (line) => this.#execute(line));
+    mesh.on("peer", ({ kind, id }) => this.#print([`${id} has ${kind}`], { peer: id, kind }));
+    if (this.#isInteractive)
+      this.#print(
+        [`${mesh.id} listening on ${mesh.status().address}; type "help" for commands`],
+        null,
+      );
   }
 
   close(): void {
     this.#lines.close();
   }
 
-  #perform(line: string): void {
+  #execute(line: string): void {
     if (line.trim() === "quit" || line.trim() === "exit") {
       this.close();
       return;
     }
-    const answer = answerTo(line, {
+    const result = executeLine(line, {
       mesh: this.#mesh,
-      cutOff: (ids) => this.#mesh.cutOff(ids),
+      partition: (ids) => this.#mesh.partition(ids),
       watch: (isOn) => this.#watch(isOn),
       keyFile: this.#keyFile,
     });
-    if (answer?.isRefused === true && !this.#isTyped) process.exitCode = 1;
-    if (answer !== undefined) this.#show(answer.lines, answer.data);
+    if (result?.isError === true && !this.#isInteractive) process.exitCode = 1;
+    if (result !== undefined) this.#print(result.lines, result.data);
     else if (process.stdin.isTTY) this.#lines.prompt();
   }
 
   #watch(isOn: boolean): void {
     this.#unwatch?.();
     this.#unwatch = isOn
-      ? this.#mesh.on("change", ({ key, value, by }) => {
-          const what = value === undefined ? "deleted" : `= ${textOf(value)}`;
-          this.#show([`${keyText(key)} ${what} (${by})`], { key, value: value ?? null, by });
+      ? this.#mesh.on("change", ({ key, value, origin }) => {
+          const description = value === undefined ? "deleted" : `= ${formatValue(value)}`;
+          this.#print([`${formatKey(key)} ${description} (${origin})`], {
+            key,
+            value: value ?? null,
+            origin,
+          });
         })
       : undefined;
   }
 
-  #show(lines: readonly string[], data: unknown): void {
+  #print(lines: readonly string[], data: unknown): void {
     const text = this.#json
       ? `${stringifyJson(data)}\n`
       : lines.map((line) => `${line}\n`).join("");
-    // Over the prompt and what is typed there; both come again below.
-    process.stdout.write(this.#isTyped ? `\r\u001b[K${text}` : text);
-    if (this.#isTyped) this.#lines.prompt(true);
+    // Overwrite the prompt and any partial input; both are redrawn below the output.
+    process.stdout.write(this.#isInteractive ? `\r\u001b[K${text}` : text);
+    if (this.#isInteractive) this.#lines.prompt(true);
   }
 }

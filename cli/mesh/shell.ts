@@ -1,5 +1,5 @@
 /**
- * What one can type at the prompt of `hearsay mesh`.
+ * Commands of the `hearsay mesh` shell.
  *
  * @module
  */
@@ -7,76 +7,76 @@ import type { Mesh } from "../../robots/mesh/mesh.ts";
 import type { MeshPeer } from "../../robots/mesh/mesh_status.ts";
 import type { Json, Value } from "../../robots/mesh/values.ts";
 import { parseJson, stringifyJson } from "../../robots/engine/json.ts";
-import { counted, listed, quote } from "../../robots/engine/format.ts";
+import { pluralize, formatList, quote } from "../../robots/engine/format.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
 import { readKeys } from "../shared/key_file.ts";
 
-/** What a line has led to. */
-export interface Answer {
-  /** For people. */
+/** The result of a shell command. */
+export interface CommandResult {
+  /** Human-readable output. */
   readonly lines: readonly string[];
-  /** The same for programs. */
+  /** Machine-readable output, printed with `--json`. */
   readonly data: Json;
-  readonly isRefused?: boolean;
+  readonly isError?: boolean;
 }
 
 export interface ShellEnvironment {
   readonly mesh: Mesh;
-  /** Cuts this node off from these members, and from nobody else. */
-  readonly cutOff: (ids: readonly string[]) => void;
-  /** Shows changes from now on, or no longer. */
+  /** Partitions this node from exactly the given members. */
+  readonly partition: (ids: readonly string[]) => void;
+  /** Turns printing of changes on or off. */
   readonly watch: (isOn: boolean) => void;
-  /** Where the keys of the mesh are. */
+  /** Path of the encryption key file. */
   readonly keyFile: string | undefined;
 }
 
-/** @param first The word after the command, without its quotes. @param rest What follows it, as it was typed. */
-type Perform = (first: string, rest: string, environment: ShellEnvironment) => Answer;
+/** @param first The first argument, unquoted. @param rest The remainder of the line, verbatim. */
+type CommandHandler = (first: string, rest: string, environment: ShellEnvironment) => CommandResult;
 
 interface ShellCommand {
   readonly usage: string;
-  readonly what: string;
-  /** Words that it needs after its name. */
-  readonly least: number;
-  readonly perform: Perform;
+  readonly description: string;
+  /** Minimum number of arguments. */
+  readonly argsMin: number;
+  readonly execute: CommandHandler;
 }
 
-export const SHELL_COMMANDS: Readonly<Record<string, ShellCommand>> = {
+const SHELL_COMMANDS: Readonly<Record<string, ShellCommand>> = {
   set: {
     usage: "set KEY VALUE",
-    what: "write a value: JSON, or a text as it is; a key with spaces in quotes",
-    least: 2,
-    perform(key, value, { mesh }) {
-      mesh.set(key, valueOf(value));
-      return done();
+    description: "set a key to JSON or a plain string; quote keys that contain spaces",
+    argsMin: 2,
+    execute(key, value, { mesh }) {
+      mesh.set(key, parseValue(value));
+      return success();
     },
   },
   get: {
     usage: "get KEY",
-    what: "read a value",
-    least: 1,
-    perform(key, _, { mesh }) {
+    description: "read a value",
+    argsMin: 1,
+    execute(key, _, { mesh }) {
       const value = mesh.get(key);
-      if (value === undefined) return { lines: [`there is no ${key}`], data: null };
-      return { lines: [textOf(value)], data: jsonOf(value) };
+      if (value === undefined) return { lines: [`key not found: ${key}`], data: null };
+      return { lines: [formatValue(value)], data: jsonOf(value) };
     },
   },
   del: {
     usage: "del KEY",
-    what: "delete a key",
-    least: 1,
-    perform(key, _, { mesh }) {
-      return mesh.delete(key) ? done() : { lines: [`there is no ${key}`], data: false };
+    description: "delete a key",
+    argsMin: 1,
+    execute(key, _, { mesh }) {
+      return mesh.delete(key) ? success() : { lines: [`key not found: ${key}`], data: false };
     },
   },
   list: {
     usage: "list [PREFIX]",
-    what: "show all keys, or those that begin with PREFIX",
-    least: 0,
-    perform(prefix, _, { mesh }) {
+    description: "list all keys, or those that start with PREFIX",
+    argsMin: 0,
+    execute(prefix, _, { mesh }) {
       const entries = [...mesh.entries({ prefix })];
-      const none = `there are no keys${prefix === "" ? " yet" : ` that begin with ${prefix}`}`;
-      const lines = entries.map(([key, value]) => `${keyText(key)} = ${textOf(value)}`);
+      const none = `no keys${prefix === "" ? " yet" : ` with prefix ${prefix}`}`;
+      const lines = entries.map(([key, value]) => `${formatKey(key)} = ${formatValue(value)}`);
       return {
         lines: lines.length > 0 ? lines : [none],
         data: Object.fromEntries(entries.map(([key, value]) => [key, jsonOf(value)])),
@@ -85,28 +85,30 @@ export const SHELL_COMMANDS: Readonly<Record<string, ShellCommand>> = {
   },
   peers: {
     usage: "peers",
-    what: "show the other members",
-    least: 0,
-    perform(_first, _rest, { mesh }) {
+    description: "list the other members",
+    argsMin: 0,
+    execute(_first, _rest, { mesh }) {
       const { peers } = mesh;
-      if (peers.length === 0) return { lines: ["there are no others yet"], data: [] };
-      return { lines: peers.map(peerLine), data: peers.map((peer) => ({ ...peer })) };
+      if (peers.length === 0) return { lines: ["no peers yet"], data: [] };
+      return { lines: peers.map(formatPeer), data: peers.map((peer) => ({ ...peer })) };
     },
   },
   status: {
     usage: "status",
-    what: "show how this node is doing",
-    least: 0,
-    perform(_first, _rest, { mesh }) {
+    description: "show the status of this node",
+    argsMin: 0,
+    execute(_first, _rest, { mesh }) {
       const status = mesh.status();
-      const { observers, wrongClocks: wrong, cutOff } = status;
+      const { observers, skewedNodes, partitionedFrom } = status;
       return {
         lines: [
-          `${status.id}${status.address === "" ? "" : ` at ${status.address}`}: ${counted(status.keys, "key")}, ${counted(status.alive, "other member")} alive`,
-          ...(cutOff.length > 0 ? [`cut off from ${listed(cutOff)} until heal`] : []),
-          ...(observers.length > 0 ? [`watched by ${listed(observers)}`] : []),
-          ...(wrong.length > 0
-            ? [`clocks that are off by a second or more: ${listed(wrong)}`]
+          `${status.id}${status.address === "" ? "" : ` at ${status.address}`}: ${pluralize(status.keyCount, "key")}, ${pluralize(status.alive, "other member")} alive`,
+          ...(partitionedFrom.length > 0
+            ? [`partitioned from ${formatList(partitionedFrom)} (type "heal" to reconnect)`]
+            : []),
+          ...(observers.length > 0 ? [`watched by ${formatList(observers)}`] : []),
+          ...(skewedNodes.length > 0
+            ? [`clock skew of 1 s or more: ${formatList(skewedNodes)}`]
             : []),
         ],
         data: { ...status },
@@ -115,99 +117,106 @@ export const SHELL_COMMANDS: Readonly<Record<string, ShellCommand>> = {
   },
   watch: {
     usage: "watch [off]",
-    what: "show changes as they come",
-    least: 0,
-    perform(off, _, { watch }) {
+    description: "print changes as they happen",
+    argsMin: 0,
+    execute(off, _, { watch }) {
       watch(off !== "off");
-      return done();
+      return success();
     },
   },
   partition: {
     usage: "partition ID...",
-    what: "cut this node off from others",
-    least: 1,
-    perform(first, rest, { mesh, cutOff }) {
+    description: "drop all traffic to and from the given members",
+    argsMin: 1,
+    execute(first, rest, { mesh, partition }) {
       const ids = [first, ...rest.split(/\s+/)].filter((id) => id !== "");
-      const stranger = ids.find((id) => !mesh.peers.some((peer) => peer.id === id));
-      if (stranger !== undefined)
-        return refused(`there is no member ${quote(stranger)}: peers shows all of them`);
-      cutOff(ids);
-      return done();
+      const unknownId = ids.find((id) => !mesh.peers.some((peer) => peer.id === id));
+      if (unknownId !== undefined)
+        return failure(`unknown member ${quote(unknownId)}; type "peers" to list members`);
+      partition(ids);
+      return success();
     },
   },
   heal: {
     usage: "heal",
-    what: "end that",
-    least: 0,
-    perform(_first, _rest, { cutOff }) {
-      cutOff([]);
-      return done();
+    description: "remove the partition",
+    argsMin: 0,
+    execute(_first, _rest, { partition }) {
+      partition([]);
+      return success();
     },
   },
   keys: {
     usage: "keys",
-    what: "take the keys that are in the key file now: the first encrypts",
-    least: 0,
-    perform(_first, _rest, { mesh, keyFile }) {
-      if (keyFile === undefined) return refused("there is no key file: start with --key-file");
+    description: "reload the key file; the first key is used for encryption",
+    argsMin: 0,
+    execute(_first, _rest, { mesh, keyFile }) {
+      if (keyFile === undefined)
+        return failure("cannot reload keys: the node was started without --key-file");
       const keys = readKeys(keyFile);
-      mesh.keys.replace(keys);
-      return { lines: [`${counted(keys.length, "key")} in use`], data: keys.length };
+      mesh.keyring.replace(keys);
+      return { lines: [`${pluralize(keys.length, "key")} in use`], data: keys.length };
     },
   },
   help: {
     usage: "help",
-    what: "show this",
-    least: 0,
-    perform: () => ({ lines: helpLines(), data: helpLines() }),
+    description: "show this help",
+    argsMin: 0,
+    execute: () => ({ lines: helpLines(), data: helpLines() }),
   },
 };
 
-/** A command, a word or a text in quotes, and the rest. */
+/** Captures the command, its optionally quoted first argument, and the rest of the line. */
 const LINE = /^(\S*)\s*("(?:[^"\\]|\\.)*"(?!\S)|\S*)\s*(.*)$/;
 
-/** Carries out a line; `undefined` for one that is empty. */
-export function answerTo(line: string, environment: ShellEnvironment): Answer | undefined {
+/** Executes a command line. Returns `undefined` if the line is blank. */
+export function executeLine(
+  line: string,
+  environment: ShellEnvironment,
+): CommandResult | undefined {
   const [, name = "", first = "", rest = ""] = LINE.exec(line.trim())!;
   if (name === "") return undefined;
   const command = Object.hasOwn(SHELL_COMMANDS, name) ? SHELL_COMMANDS[name] : undefined;
   if (command === undefined)
-    return refused(`there is no command ${quote(name)}: help shows all of them`);
-  if ([first, rest].filter((part) => part !== "").length < command.least)
-    return refused(`use it as: ${command.usage}`);
+    return failure(`unknown command ${quote(name)}; type "help" to list commands`);
+  if ([first, rest].filter((part) => part !== "").length < command.argsMin)
+    return failure(`usage: ${command.usage}`);
   try {
-    return command.perform(unquoted(first), rest, environment);
+    return command.execute(unquote(first), rest, environment);
   } catch (error) {
     const isExpected = [RangeError, TypeError, UserError].some((kind) => error instanceof kind);
-    if (isExpected) return refused((error as Error).message);
+    if (isExpected) return failure((error as Error).message);
     throw error;
   }
 }
 
-/** Names of commands that begin as the line does, for the Tab key. */
+/** Returns the command names that start with `line`, for tab completion. */
 export function completionsOf(line: string): string[] {
   return [...Object.keys(SHELL_COMMANDS), "quit"].filter((name) => name.startsWith(line));
 }
 
 function helpLines(): string[] {
-  const commands = [...Object.values(SHELL_COMMANDS), { usage: "quit", what: "leave the mesh" }];
-  return commands.map(({ usage, what }) => `${usage.padEnd(18)} ${what}`);
+  const commands = [
+    ...Object.values(SHELL_COMMANDS),
+    { usage: "quit", description: "leave the mesh" },
+  ];
+  return commands.map(({ usage, description }) => `${usage.padEnd(18)} ${description}`);
 }
 
-function done(): Answer {
+function success(): CommandResult {
   return { lines: ["ok"], data: true };
 }
 
-function refused(problem: string): Answer {
-  return { lines: [problem], data: { error: problem }, isRefused: true };
+function failure(problem: string): CommandResult {
+  return { lines: [problem], data: { error: problem }, isError: true };
 }
 
-function peerLine({ id, address, status, clockSkewMs }: MeshPeer): string {
+function formatPeer({ id, address, status, clockSkewMs }: MeshPeer): string {
   const skew = Math.abs(clockSkewMs) >= 1000 ? `, clock off by ${clockSkewMs / 1000} s` : "";
   return `${id} ${address} ${status}${skew}`.replace("  ", " ");
 }
 
-function valueOf(text: string): Value {
+function parseValue(text: string): Value {
   try {
     return parseJson(text) as Json;
   } catch {
@@ -215,19 +224,19 @@ function valueOf(text: string): Value {
   }
 }
 
-/** A text as it is, unless it would be read as something else. */
-export function textOf(value: Value): string {
-  const isPlain = typeof value === "string" && value !== "" && valueOf(value) === value;
+/** Formats a value for display. Strings are quoted only if they would otherwise be ambiguous. */
+export function formatValue(value: Value): string {
+  const isPlain = typeof value === "string" && value !== "" && parseValue(value) === value;
   return isPlain ? value : (stringifyJson(jsonOf(value)) ?? "");
 }
 
-/** As one types it. */
-export function keyText(key: string): string {
+/** Formats a key in shell syntax, quoting it if necessary. */
+export function formatKey(key: string): string {
   return /^[^\s"]+$/.test(key) ? key : JSON.stringify(key);
 }
 
-function unquoted(word: string): string {
-  const text = word.startsWith('"') ? valueOf(word) : word;
+function unquote(word: string): string {
+  const text = word.startsWith('"') ? parseValue(word) : word;
   return typeof text === "string" ? text : word;
 }
 

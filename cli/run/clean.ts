@@ -1,5 +1,5 @@
 /**
- * `hearsay clean RUN`: removes every key of a run from Redis, and nothing else.
+ * `hearsay clean RUN`: deletes a run's keys from Redis.
  *
  * @module
  */
@@ -17,10 +17,10 @@ import { jsonOption } from "../shared/shared_options.ts";
 import { endRun } from "./stop.ts";
 import { describeHolders, heldRobots, waitForLeases } from "./wait_for_leases.ts";
 
-/** Keys that one SCAN looks at: some milliseconds of Redis's time. */
+/** SCAN batch size, which takes Redis a few milliseconds. */
 const SCAN_COUNT = 1000;
 
-/** Passes: a straggler may write once more while the first one is under way. */
+/** Scan more than once, because a straggler may write during the first pass. */
 const PASSES_MAX = 3;
 
 interface Flags extends RunFlags {
@@ -29,8 +29,8 @@ interface Flags extends RunFlags {
 }
 
 export function cleanCommand(): Command {
-  return commandOnRun("clean", "Remove every key of a run from Redis; files stay.")
-    .addOption(new Option("--force", "stop the run first if it is under way"))
+  return commandOnRun("clean", "Delete a run's keys from Redis. Result files are kept.")
+    .addOption(new Option("--force", "stop the run first if it is active"))
     .addOption(jsonOption())
     .addHelpText(
       "after",
@@ -44,7 +44,7 @@ Examples:
 
 async function perform(run: RunName, flags: Flags): Promise<void> {
   const keys = await withStore(run, flags, async (store, redis) => {
-    await endOrRefuse(store, flags.force === true);
+    await ensureEnded(store, flags.force === true);
     const removed = await removeKeys(store);
     if (removed === 0) throw unknownRun(run, redis);
     return removed;
@@ -53,39 +53,39 @@ async function perform(run: RunName, flags: Flags): Promise<void> {
   else process.stdout.write(`removed ${keys} keys of ${run}\n`);
 }
 
-/** Robots and hosts that live would put back what is removed. */
-async function endOrRefuse(store: RunStore, force: boolean): Promise<void> {
+/** Ensures that the run has ended, because live robots and hosts would restore the deleted keys. */
+async function ensureEnded(store: RunStore, force: boolean): Promise<void> {
   const { run } = store;
   const description = await store.describe();
   const held = await heldRobots(store);
   if (description !== undefined && !hasEnded(description.state)) {
     if (held.size > 0 && !force) {
       throw new UserError(
-        `cannot clean ${run} because it must have ended: it is ${description.state} and has ${describeHolders(held)}; stop it with ${ownCommand()} stop ${run}, or give --force`,
+        `cannot clean ${run}: the run is still ${description.state} with robots ${describeHolders(held)}; stop it with ${ownCommand()} stop ${run}, or pass --force`,
       );
     }
-    await endRun(store, "it was stopped by hearsay clean");
-    // A host without robots has no lease: this long it may take to look at the state.
+    await endRun(store, "stopped by hearsay clean");
+    // A host without robots holds no lease, so give it time to poll the run state.
     await sleep(RENEW_MS);
   }
   const left = held.size > 0 ? await waitForLeases(store) : held;
   if (left.size > 0 && !force) {
     throw new UserError(
-      `cannot clean ${run} because some of its robots do not end: ${describeHolders(left)}; give --force to clean nevertheless`,
+      `cannot clean ${run}: some robots are still running: ${describeHolders(left)}; pass --force to clean anyway`,
     );
   }
 }
 
-/** Removes all keys of a run except `kept`; returns how many there were. */
+/** Deletes all keys of a run except `kept`, and returns the number deleted. */
 export async function removeKeys({ redis, keys }: RunStore, kept?: string): Promise<number> {
   let removed = 0;
   for (let pass = 0; pass < PASSES_MAX; pass++) {
-    let now = 0;
+    let removedInPass = 0;
     for (const prefix of [keys.prefix, `${keys.bull}:`]) {
-      now += await removePrefix(redis, prefix, kept);
+      removedInPass += await removePrefix(redis, prefix, kept);
     }
-    removed += now;
-    if (now === 0) break;
+    removed += removedInPass;
+    if (removedInPass === 0) break;
   }
   return removed;
 }
@@ -97,7 +97,7 @@ async function removePrefix(redis: Redis, prefix: string, kept?: string): Promis
   do {
     const [next, found] = await redis.scan(cursor, "MATCH", pattern, "COUNT", SCAN_COUNT);
     cursor = next;
-    // One command for each key, because the slots of a cluster differ.
+    // Unlink keys one at a time, because they may be in different cluster hash slots.
     const pipeline = redis.pipeline();
     for (const key of found) {
       if (key.startsWith(prefix) && key !== kept) pipeline.unlink(key);

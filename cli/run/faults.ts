@@ -1,5 +1,5 @@
 /**
- * `hearsay faults RUN`: what goes wrong between robots, changed while they run.
+ * `hearsay faults RUN`: shows or changes the fault plan of an active run.
  *
  * @module
  */
@@ -8,7 +8,11 @@ import { describeRule } from "../../robots/faults/describe.ts";
 import { type FaultPlan, NO_FAULTS, type Rule } from "../../robots/faults/plan.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
-import { changeFaults, checkPlan, healed } from "../../coordinator/run/nemesis/change_faults.ts";
+import {
+  changeFaults,
+  checkPlan,
+  withoutPartitions,
+} from "../../coordinator/run/nemesis/change_faults.ts";
 import {
   type FaultFlags,
   faultOptions,
@@ -29,39 +33,43 @@ interface Flags extends RunFlags, FaultFlags {
   readonly json?: boolean;
 }
 
-/** From the active plan to the requested one. */
+/** Maps the active plan to the requested plan. */
 type Change = Parameters<typeof changeFaults>[1];
 
 export function faultsCommand(): Command {
-  const command = commandOnRun("faults", "Show or change what goes wrong between robots.")
-    .addArgument(new Argument("[action]", "what to do").choices([...ACTIONS]).default("show"))
-    .addArgument(new Argument("[what...]", "set: a plan file; partition: groups of robots"))
+  const command = commandOnRun("faults", "Show or change a run's injected faults.")
+    .addArgument(
+      new Argument("[action]", "action to perform").choices([...ACTIONS]).default("show"),
+    )
+    .addArgument(new Argument("[args...]", "set: a plan file; partition: groups of robots"))
     .addOption(jsonOption())
-    .addOption(new Option("--add", "set: keep the present rules, too"))
-    .addOption(new Option("--one-way", "partition: cut only from the first group to the second"))
+    .addOption(new Option("--add", "set: add to the current rules instead of replacing them"))
+    .addOption(
+      new Option("--one-way", "partition: block only messages from the first group to the second"),
+    )
     .addHelpText(
       "after",
       `
 Examples:
-  hearsay faults demo                                the plan in force, in words
-  hearsay faults demo set --loss 0.3 --delay-ms 50   replace it
-  hearsay faults demo set plan.json                  replace it with a file's
-  hearsay faults demo set --corrupt 0.01 --add       one more rule
-  hearsay faults demo partition r1,r2 r3,r4          these groups, and all others as a third
-  hearsay faults demo partition r1 r2,r3 --one-way   nothing passes from r1 to r2 and r3
-  hearsay faults demo heal                           no partitions and cuts; the rest stays
-  hearsay faults demo clear                          no faults at all
+  hearsay faults demo                                show the active plan
+  hearsay faults demo set --loss 0.3 --delay-ms 50   replace the plan
+  hearsay faults demo set plan.json                  load the plan from a file
+  hearsay faults demo set --corrupt 0.01 --add       add a rule
+  hearsay faults demo partition r1,r2 r3,r4          isolate two groups from each other and the rest
+  hearsay faults demo partition r1 r2,r3 --one-way   block messages from r1 to r2 and r3
+  hearsay faults demo heal                           remove partitions, keep other faults
+  hearsay faults demo clear                          remove all faults
 
-Every robot follows within a second.`,
+Changes reach every robot within a second.`,
     )
     .action(perform);
   for (const option of faultOptions()) command.addOption(option);
   return command;
 }
 
-async function perform(run: RunName, action: Action, what: string[], flags: Flags): Promise<void> {
-  checkUsage(action, what, flags);
-  const change = await changeOf(action, what, flags);
+async function perform(run: RunName, action: Action, args: string[], flags: Flags): Promise<void> {
+  checkUsage(action, args, flags);
+  const change = await changeOf(action, args, flags);
   await withRun(run, flags, async ({ store }) => {
     const plan =
       change === undefined ? (await store.faults()).plan : await changeFaults(store, change);
@@ -69,35 +77,35 @@ async function perform(run: RunName, action: Action, what: string[], flags: Flag
   });
 }
 
-/** @throws UserError (2) for what does not belong to the action. */
-function checkUsage(action: Action, what: readonly string[], flags: Flags): void {
+/** @throws UserError (exit 2) if an argument or flag does not apply to the action. */
+function checkUsage(action: Action, args: readonly string[], flags: Flags): void {
   const given = givenFlags(flags);
-  const stray = (reason: string): UserError => new UserError(`cannot ${action}: ${reason}`, 2);
+  const usageError = (reason: string): UserError => new UserError(`cannot ${action}: ${reason}`, 2);
   if (action !== "set") {
     const [flag] = flags.add ? ["--add", ...given] : given;
-    if (flag !== undefined) throw stray(`${flag} belongs to hearsay faults RUN set`);
+    if (flag !== undefined) throw usageError(`${flag} only applies to hearsay faults RUN set`);
   }
   if (action !== "partition" && flags.oneWay) {
-    throw stray("--one-way belongs to hearsay faults RUN partition");
+    throw usageError("--one-way only applies to hearsay faults RUN partition");
   }
   if (action === "set") {
-    if (what.length > 1) throw stray(`at most one plan file is expected: got ${what.length}`);
-    if (what.length === 0 && given.length === 0) {
-      throw stray("give a plan file, or flags such as --loss 0.3");
+    if (args.length > 1) throw usageError(`expected at most one plan file, got ${args.length}`);
+    if (args.length === 0 && given.length === 0) {
+      throw usageError("expected a plan file or flags such as --loss 0.3");
     }
   } else if (action === "partition") {
-    if (flags.oneWay && what.length !== 2) {
-      throw stray(`--one-way needs two groups, such as r1,r2 r3,r4: got ${what.length}`);
+    if (flags.oneWay && args.length !== 2) {
+      throw usageError(`--one-way needs two groups (such as r1,r2 r3,r4), got ${args.length}`);
     }
-    if (what.length === 0) throw stray("give at least one group, such as r1,r2");
-  } else if (what[0] !== undefined) {
-    throw stray(`nothing is expected after it: got ${what[0]}`);
+    if (args.length === 0) throw usageError("expected at least one group, such as r1,r2");
+  } else if (args[0] !== undefined) {
+    throw usageError(`unexpected argument ${args[0]}`);
   }
 }
 
 async function changeOf(
   action: Action,
-  what: readonly string[],
+  args: readonly string[],
   flags: Flags,
 ): Promise<Change | undefined> {
   switch (action) {
@@ -106,15 +114,15 @@ async function changeOf(
     case "clear":
       return () => NO_FAULTS;
     case "heal":
-      return healed;
+      return withoutPartitions;
     case "partition": {
-      const rule = divisionOf(what, flags.oneWay === true);
-      return (present) => ({ ...present, rules: [...present.rules, rule] });
+      const rule = partitionRule(args, flags.oneWay === true);
+      return (current) => ({ ...current, rules: [...current.rules, rule] });
     }
     case "set": {
-      const file = what[0] === undefined ? NO_FAULTS : await readPlan(what[0]);
-      return (present, { gossipMs }) => {
-        const kept = flags.add ? present : NO_FAULTS;
+      const file = args[0] === undefined ? NO_FAULTS : await readPlan(args[0]);
+      return (current, { gossipMs }) => {
+        const kept = flags.add ? current : NO_FAULTS;
         const rules = rulesOf(flags, gossipMs);
         return { ...kept, ...file, rules: [...kept.rules, ...rules, ...file.rules] };
       };
@@ -124,11 +132,11 @@ async function changeOf(
   }
 }
 
-function divisionOf(what: readonly string[], oneWay: boolean): Rule {
-  const groups = what.map((text) => text.split(","));
+function partitionRule(args: readonly string[], oneWay: boolean): Rule {
+  const groups = args.map((text) => text.split(","));
   const [from = [], to = []] = groups;
   const rule: Rule = oneWay ? { kind: "cut", from, to } : { kind: "partition", groups };
-  checkPlan({ rules: [rule] }, `cannot use the groups ${what.join(" ")}`);
+  checkPlan({ rules: [rule] }, `cannot use the groups ${args.join(" ")}`);
   return rule;
 }
 

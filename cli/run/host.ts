@@ -1,5 +1,5 @@
 /**
- * `hearsay host RUN`: runs robots of a run on this machine.
+ * `hearsay host RUN`: hosts some of a run's robots on this machine.
  *
  * @module
  */
@@ -7,7 +7,7 @@ import { Argument, Command, Option } from "commander";
 import { type LogLevel, makeLogger } from "../../robots/platform/logger.ts";
 import { Host } from "../../coordinator/run/host/host.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
-import { checkNeeds, CONNECTIONS } from "../../coordinator/run/redis_server/needs.ts";
+import { checkRequirements, CONNECTIONS } from "../../coordinator/run/redis_server/requirements.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
 import { onSignals } from "../shared/signals.ts";
 import {
@@ -17,7 +17,7 @@ import {
   redisOfRun,
   redisOption,
 } from "../shared/shared_options.ts";
-import { runName, wholeNumber } from "../shared/values.ts";
+import { runName, integerInRange } from "../shared/values.ts";
 
 interface Flags {
   robots: number;
@@ -29,11 +29,11 @@ interface Flags {
 
 export function hostCommand(): Command {
   return new Command("host")
-    .description("Run robots of a run on this machine, and take over those of hosts that die.")
+    .description("Host a run's robots on this machine and take over from failed hosts.")
     .addArgument(new Argument("<run>", "name of the run").argParser(runName))
     .addOption(
-      new Option("--robots <n>", "robots to run here at most")
-        .argParser(wholeNumber(1, 1000))
+      new Option("--robots <n>", "maximum number of robots to host")
+        .argParser(integerInRange(1, 1000))
         .default(10)
         .env("HEARSAY_ROBOTS"),
     )
@@ -48,7 +48,7 @@ Examples:
   hearsay run --run demo --redis redis://10.0.0.5 --hosted 0
   hearsay host demo --redis redis://10.0.0.5 --robots 5
 
-It ends when the run ends.`,
+The host exits when the run ends.`,
     )
     .action((run: RunName, flags: Flags) => perform(run, flags));
 }
@@ -57,7 +57,7 @@ async function perform(run: RunName, flags: Flags): Promise<void> {
   const { hostName: name, robots: capacity, dir, logLevel } = flags;
   const redis = await redisOfRun(run, flags);
   const connections = CONNECTIONS.host + CONNECTIONS.ticks + CONNECTIONS.robot;
-  await checkNeeds(redis.url, { run, connections });
+  await checkRequirements(redis.url, { run, connections });
   const logger = makeLogger(logLevel, { run, host: name });
   for (const warning of redis.warnings) logger.warn({ event: "redis-warning", warning });
   const host = new Host({ redisUrl: redis.url, run, name, capacity, dir, logger, logLevel });

@@ -1,5 +1,5 @@
 /**
- * `hearsay inspect RUN`: what is in a run's streams, decoded, with the names of the fields.
+ * `hearsay inspect RUN`: decodes and prints the entries of a run's streams.
  *
  * @module
  */
@@ -18,7 +18,7 @@ import {
 import { describeRecord } from "./inspect_text.ts";
 import { checkRobots } from "../../coordinator/run/nemesis/change_faults.ts";
 import { commandOnRun, type OpenRun, type RunFlags, withRun } from "./open_run.ts";
-import { endOnClosedPipe } from "../shared/signals.ts";
+import { exitOnClosedPipe } from "../shared/signals.ts";
 import {
   compareIds,
   newestEntries,
@@ -26,14 +26,14 @@ import {
   nextEntries,
 } from "../../robots/redis/scan_stream.ts";
 import type { StreamEntry } from "../../robots/transport/redis/stream_entry.ts";
-import { robotId, wholeNumber } from "../shared/values.ts";
+import { robotId, integerInRange } from "../shared/values.ts";
 
 const STREAMS = ["events", "quarantine", "inbox", "all"] as const;
 
-/** Entries shown of each stream: all that Redis keeps. */
+/** Upper limit of `--count`, equal to the maximum length of the event stream. */
 const COUNT_MAX = 100_000;
 
-/** How long one look at the streams waits, and how soon a new robot's inbox is noticed. */
+/** Timeout of each blocking read, which also bounds how soon a new robot's inbox is noticed. */
 const FOLLOW_MS = 500;
 
 interface Flags extends RunFlags {
@@ -51,15 +51,17 @@ interface Source {
 
 export function inspectCommand(): Command {
   return commandOnRun("inspect", "Decode a run's streams: events, quarantine and inboxes.")
-    .addOption(new Option("--stream <name>", "which one").choices([...STREAMS]).default("all"))
-    .addOption(new Option("--robot <name>", "only what is about this robot").argParser(robotId))
     .addOption(
-      new Option("--count <n>", "the newest n entries of each stream")
-        .argParser(wholeNumber(0, COUNT_MAX))
+      new Option("--stream <name>", "stream to print").choices([...STREAMS]).default("all"),
+    )
+    .addOption(new Option("--robot <name>", "only print entries for this robot").argParser(robotId))
+    .addOption(
+      new Option("--count <n>", "number of recent entries to print per stream")
+        .argParser(integerInRange(0, COUNT_MAX))
         .default(20),
     )
-    .addOption(new Option("--follow", "go on with what comes, until Ctrl-C"))
-    .addOption(new Option("--json", "print one JSON object a line"))
+    .addOption(new Option("--follow", "keep printing new entries until Ctrl-C"))
+    .addOption(new Option("--json", "print one JSON object per line"))
     .addHelpText(
       "after",
       `
@@ -69,18 +71,18 @@ Examples:
   hearsay inspect demo --stream quarantine
   hearsay inspect demo --stream events --count 100000 --json | jq -c 'select(.event.kind == "lost")'
 
-A robot trims its inbox as it reads, so an idle inbox is empty; --follow sees most of what passes.`,
+Robots trim their inboxes as they read, so inboxes are usually empty. --follow captures most messages.`,
     )
     .action(perform);
 }
 
 async function perform(run: RunName, flags: Flags): Promise<void> {
-  endOnClosedPipe();
+  exitOnClosedPipe();
   await withRun(run, flags, async (open) => {
     if (flags.robot !== undefined) {
       await checkRobots(open.store, [flags.robot], `cannot inspect ${flags.robot}`);
     }
-    // What comes while the newest entries are shown must not be missed.
+    // Record the stream positions first, so that entries added while printing are not missed.
     const after = new Map<string, string>();
     const sources = await sourcesOf(open, flags);
     for (const { key } of sources) after.set(key, await newestId(open.store.redis, key));
@@ -91,13 +93,14 @@ async function perform(run: RunName, flags: Flags): Promise<void> {
 
 async function sourcesOf({ store, description }: OpenRun, flags: Flags): Promise<Source[]> {
   const { keys } = store;
-  const wants = (name: Flags["stream"]): boolean => flags.stream === "all" || flags.stream === name;
+  const isSelected = (name: Flags["stream"]): boolean =>
+    flags.stream === "all" || flags.stream === name;
   const sources: Source[] = [];
-  if (wants("events")) sources.push({ key: keys.events, record: eventRecord });
-  if (wants("quarantine")) sources.push({ key: keys.quarantine, record: quarantineRecord });
-  if (wants("inbox")) {
+  if (isSelected("events")) sources.push({ key: keys.events, record: eventRecord });
+  if (isSelected("quarantine")) sources.push({ key: keys.quarantine, record: quarantineRecord });
+  if (isSelected("inbox")) {
     const codec = secretCodec(description.config.secret.wordCount);
-    for (const robot of flags.robot === undefined ? await store.places() : [flags.robot]) {
+    for (const robot of flags.robot === undefined ? await store.slots() : [flags.robot]) {
       const record = (entry: StreamEntry): StreamRecord => inboxRecord(robot, entry, codec);
       sources.push({ key: keys.inbox(robot), record });
     }
@@ -105,7 +108,7 @@ async function sourcesOf({ store, description }: OpenRun, flags: Flags): Promise
   return sources;
 }
 
-/** The newest entries of all streams, in the order in which they were written. */
+/** Prints the newest entries of all streams in chronological order. */
 async function showNewest(
   { store }: OpenRun,
   sources: readonly Source[],
@@ -114,14 +117,14 @@ async function showNewest(
   if (flags.count === 0) return;
   const records: StreamRecord[] = [];
   for (const { key, record } of sources) {
-    const wanted = (entry: StreamEntry): boolean => isWanted(record(entry), flags);
-    const entries = await newestEntries(store.redis, key, flags.count, wanted);
+    const matches = (entry: StreamEntry): boolean => matchesFilter(record(entry), flags);
+    const entries = await newestEntries(store.redis, key, flags.count, matches);
     records.push(...entries.map(record));
   }
   for (const record of records.sort((a, b) => compareIds(a.id, b.id))) show(record, flags);
 }
 
-/** Shows new entries until a signal. */
+/** Prints new entries until SIGINT or SIGTERM. */
 async function follow(open: OpenRun, after: Map<string, string>, flags: Flags): Promise<void> {
   const { redis } = open;
   const blocking = connect(redis.url, { role: "blocking", name: "hearsay-inspect" });
@@ -136,17 +139,17 @@ async function follow(open: OpenRun, after: Map<string, string>, flags: Flags): 
     while (!stopping.signal.aborted) {
       try {
         const sources = new Map((await sourcesOf(open, flags)).map((each) => [each.key, each]));
-        // Every entry of a robot that has just joined is new.
+        // Read the inbox of a newly joined robot from the start.
         for (const key of sources.keys()) if (!after.has(key)) after.set(key, "0-0");
         for (const [key, entries] of await nextEntries(blocking, after, FOLLOW_MS)) {
           after.set(key, entries.at(-1)!.id);
           for (const entry of entries) {
             const record = sources.get(key)!.record(entry);
-            if (isWanted(record, flags)) show(record, flags);
+            if (matchesFilter(record, flags)) show(record, flags);
           }
         }
       } catch {
-        // Redis is away for a moment, or a signal has arrived.
+        // Redis is temporarily unavailable, or a signal closed the connection.
         if (!stopping.signal.aborted) await sleep(FOLLOW_MS);
       }
     }
@@ -155,7 +158,7 @@ async function follow(open: OpenRun, after: Map<string, string>, flags: Flags): 
   }
 }
 
-function isWanted({ robot }: StreamRecord, flags: Flags): boolean {
+function matchesFilter({ robot }: StreamRecord, flags: Flags): boolean {
   return flags.robot === undefined || robot === flags.robot;
 }
 

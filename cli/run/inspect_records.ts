@@ -1,6 +1,6 @@
 /**
- * Stream entries as `--json` prints them: words as text where they are UTF-8, other bytes in base64. What
- * cannot be decoded is reported in the record; nothing here throws.
+ * Converts stream entries to the records printed by `--json`. UTF-8 words appear as text and raw
+ * messages as base64. Decoding errors are reported in the record instead of thrown.
  *
  * @module
  */
@@ -38,7 +38,9 @@ export function quarantineRecord(entry: StreamEntry) {
   };
 }
 
-/** `from`, `kinds` and `ids` are as the sender wrote them, unchecked. */
+/**
+ * Decodes an inbox entry. `from`, `kinds` and `ids` are copied from the sender without validation.
+ */
 export function inboxRecord(robot: string, entry: StreamEntry, codec: SecretCodec) {
   return {
     ...headOf("inbox", entry, robot),
@@ -56,14 +58,14 @@ function headOf<Stream extends string>(stream: Stream, { id }: StreamEntry, robo
 function messagesOf({ body, fields }: StreamEntry, codec: SecretCodec): PlainMessage[] {
   if (body === undefined) {
     const text = [...fields].map(([name, value]) => `${name}=${value.toString("latin1")}`);
-    return [{ problem: "no field body", evidence: base64(Buffer.from(text.join(" "))) }];
+    return [{ problem: "missing body field", evidence: base64(Buffer.from(text.join(" "))) }];
   }
   try {
     const { envelopes } = hearsay.v1.Batch.decode(body);
     if (envelopes.length > 0) return envelopes.map((bytes) => plainMessage(bytes, codec));
     return [{ problem: "the batch has no messages", evidence: base64(body) }];
   } catch {
-    return [{ problem: "the body is no protobuf batch", evidence: base64(body) }];
+    return [{ problem: "the body is not a protobuf batch", evidence: base64(body) }];
   }
 }
 
@@ -83,7 +85,7 @@ function plainMessage(bytes: Uint8Array, codec: SecretCodec) {
   };
 }
 
-/** Without fields that are 0 or empty. */
+/** Converts an event to JSON form, omitting zero and empty fields. */
 function plainEvent({ violation, ...rest }: HearsayEvent) {
   const set = Object.entries(rest).filter(([, value]) =>
     Array.isArray(value) ? value.length > 0 : Boolean(value),

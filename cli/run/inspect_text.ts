@@ -1,44 +1,44 @@
 /**
- * Stream records as text.
+ * Formats stream records as text.
  *
  * @module
  */
-import { counted } from "../../robots/engine/format.ts";
+import { pluralize } from "../../robots/engine/format.ts";
 import { hexdump, printable, ranges, showValue } from "../../coordinator/ui/terminal/printable.ts";
 import type { PlainEvent, PlainMessage, StreamRecord } from "./inspect_records.ts";
 
 const WORDS_MAX = 12;
 
-/** Four lines. */
+/** Four lines of hex dump. */
 const EVIDENCE_BYTES_MAX = 64;
 
-/** A record as lines; the first one says when and where. */
+/** Formats a record. The first line has the time, stream and robot. */
 export function describeRecord(record: StreamRecord): string[] {
   const { id, stream } = record;
-  const head = `${clock(record.atMs)}  ${stream.padEnd(10)}  ${printable(record.robot)}`;
+  const head = `${formatTime(record.atMs)}  ${stream.padEnd(10)}  ${printable(record.robot)}`;
   if (record.stream === "events") {
-    return [`${head}  ${record.event === null ? "no event" : describeEvent(record.event)}`];
+    return [`${head}  ${record.event === null ? "invalid event" : describeEvent(record.event)}`];
   }
   if (record.stream === "quarantine") {
     const evidence = Buffer.from(record.evidence, "base64");
-    const facts = `entry ${id}, source ${printable(record.source)}, ${evidence.length} bytes`;
-    return [`${head}  ${printable(record.reason)}  (${facts})`, ...dump(record.evidence)];
+    const details = `entry ${id}, source ${printable(record.source)}, ${evidence.length} bytes`;
+    return [`${head}  ${printable(record.reason)}  (${details})`, ...dump(record.evidence)];
   }
   const { from, kinds, ids, messages } = record;
-  const facts = Object.entries({ from, kinds, ids }).map(
+  const details = Object.entries({ from, kinds, ids }).map(
     ([name, value]) => `${name} ${printable(value) || "-"}`,
   );
   const lines = messages.flatMap(describeMessage).map((line) => `    ${line}`);
-  return [`${head}  ${facts.join("  ")}  (entry ${id})`, ...lines];
+  return [`${head}  ${details.join("  ")}  (entry ${id})`, ...lines];
 }
 
 function describeMessage(message: PlainMessage): string[] {
   if (message.problem !== undefined)
-    return [`not a message: ${message.problem}`, ...dump(message.evidence)];
+    return [`invalid message: ${message.problem}`, ...dump(message.evidence)];
   const { id, generation, seq, lamport, wantsUpdate, offersUpdate, summary, update } = message;
   const flags = [wantsUpdate && "wants an update", offersUpdate && "offers an update"];
   const lines = [
-    [id, `life ${generation}`, `seq ${seq}`, `lamport ${lamport}`, ...flags]
+    [id, `generation ${generation}`, `seq ${seq}`, `lamport ${lamport}`, ...flags]
       .filter(Boolean)
       .join("  "),
   ];
@@ -49,7 +49,7 @@ function describeMessage(message: PlainMessage): string[] {
   if (update !== undefined) {
     const words = update.slice(0, WORDS_MAX).map((word) => `${word.index} ${showValue(word)}`);
     if (update.length > WORDS_MAX) words.push(`… ${update.length - WORDS_MAX} more`);
-    lines.push(`  update   ${counted(update.length, "word")}: ${words.join(", ")}`);
+    lines.push(`  update   ${pluralize(update.length, "word")}: ${words.join(", ")}`);
   }
   return lines;
 }
@@ -74,8 +74,8 @@ function dump(evidence: string): string[] {
   return hexdump(Buffer.from(evidence, "base64"), EVIDENCE_BYTES_MAX).map((line) => `    ${line}`);
 }
 
-/** The time of an entry, by the clock of Redis, in the time zone of this machine. */
-function clock(atMs: number): string {
+/** Formats a Redis timestamp in the local time zone. */
+function formatTime(atMs: number): string {
   const time = new Date(atMs);
   const local = new Date(atMs - time.getTimezoneOffset() * 60_000);
   return local.toISOString().slice(11, 23);

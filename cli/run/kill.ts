@@ -1,41 +1,41 @@
 /**
- * `hearsay kill RUN ROBOT`: ends a robot as kill -9 does, wherever it runs.
+ * `hearsay kill RUN ROBOT`: kills a robot with SIGKILL on whichever machine runs it.
  *
  * @module
  */
 import { hostname } from "node:os";
 import { Argument, type Command } from "commander";
 import type { RobotId } from "../../robots/engine/ids.ts";
-import { lookUntil } from "../../robots/platform/deadline.ts";
+import { pollUntil } from "../../robots/platform/deadline.ts";
 import { sendControl } from "../../coordinator/run/host/control.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import { LEASE_MS, Leases } from "../../coordinator/run/host/leases.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
 import { hasEnded, type RosterEntry } from "../../robots/redis/run_config.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
-import { isDeadHere } from "../../coordinator/run/host/lease_holder.ts";
+import { isDeadLocalProcess } from "../../coordinator/run/host/lease_holder.ts";
 import { checkRobots } from "../../coordinator/run/nemesis/change_faults.ts";
 import { commandOnRun, type OpenRun, type RunFlags, withRun } from "./open_run.ts";
 import { jsonOption } from "../shared/shared_options.ts";
 import { robotId } from "../shared/values.ts";
 
-/** On another machine only its lease shows the end of a robot without a host: it has to run out. */
+/** The death of a remote standalone robot only becomes visible when its lease expires. */
 const KILLED_MS_MAX = LEASE_MS + 1000;
 
-/** How long its new life is waited for: a first restart takes a tenth of it. */
+/** How long to wait for the restart. A first restart takes about a tenth of this. */
 const RESTARTED_MS_MAX = 1500;
 
 interface Flags extends RunFlags {
   readonly json?: boolean;
 }
 
-interface Sight {
+interface RobotSnapshot {
   readonly entry: RosterEntry | undefined;
   readonly holder: string | undefined;
 }
 
 export function killCommand(): Command {
-  return commandOnRun("kill", "Kill one robot, as kill -9 does; its host starts it again.")
+  return commandOnRun("kill", "Kill a robot with SIGKILL. Its host restarts it.")
     .addArgument(new Argument("<robot>", "name of the robot").argParser(robotId))
     .addOption(jsonOption())
     .addHelpText(
@@ -61,33 +61,33 @@ async function perform(run: RunName, robot: RobotId, flags: Flags): Promise<void
 async function kill(
   { store, description }: OpenRun,
   robot: RobotId,
-): Promise<{ before: Sight; after: Sight }> {
+): Promise<{ before: RobotSnapshot; after: RobotSnapshot }> {
   const { run } = store;
   await checkRobots(store, [robot], `cannot kill ${robot}`);
   if (hasEnded(description.state)) {
     throw new UserError(
-      `cannot kill ${robot} because run ${run} must be under way: it is ${description.state}`,
+      `cannot kill ${robot}: run ${run} is not active (state: ${description.state})`,
     );
   }
-  const before = await look(store, robot);
+  const before = await readSnapshot(store, robot);
   if (before.holder === undefined)
-    throw new UserError(`cannot kill ${robot} because no process runs it`);
+    throw new UserError(`cannot kill ${robot}: the robot is not running`);
   await sendControl(store.redis, store.keys, { command: "kill", robot });
-  const again = (): Promise<Sight> => look(store, robot);
-  const after = await lookUntil(KILLED_MS_MAX, again, (sight) => isGone(before, sight));
-  if (!isGone(before, after)) {
+  const poll = (): Promise<RobotSnapshot> => readSnapshot(store, robot);
+  const after = await pollUntil(KILLED_MS_MAX, poll, (snapshot) => hasExited(before, snapshot));
+  if (!hasExited(before, after)) {
     throw new UserError(
-      `${robot} still seems to live ${KILLED_MS_MAX} ms after the kill: its holder ${before.holder} may hang`,
+      `${robot} still appears to be running ${KILLED_MS_MAX} ms after the kill; its lease holder ${before.holder} may be hung`,
     );
   }
-  const generations = (sight: Sight): boolean =>
-    isGone(before, sight) && sight.entry?.state === "running";
-  // A host restarts it; a place that lost its lease may stay empty for long.
+  const hasRestarted = (snapshot: RobotSnapshot): boolean =>
+    hasExited(before, snapshot) && snapshot.entry?.state === "running";
+  // Wait only if a host is restarting the robot. Otherwise the slot may stay empty indefinitely.
   if (after.entry?.state !== "restarting") return { before, after };
-  return { before, after: await lookUntil(RESTARTED_MS_MAX, again, generations) };
+  return { before, after: await pollUntil(RESTARTED_MS_MAX, poll, hasRestarted) };
 }
 
-async function look(store: RunStore, robot: RobotId): Promise<Sight> {
+async function readSnapshot(store: RunStore, robot: RobotId): Promise<RobotSnapshot> {
   const [roster, holders] = await Promise.all([
     store.roster(),
     new Leases(store.redis, store.keys).holders([robot]),
@@ -95,22 +95,22 @@ async function look(store: RunStore, robot: RobotId): Promise<Sight> {
   return { entry: roster.get(robot), holder: holders.get(robot) };
 }
 
-/** Whether the incarnation that was seen `before` has ended. */
-function isGone(before: Sight, { entry, holder }: Sight): boolean {
+/** Checks whether the process observed in `before` has exited. */
+function hasExited(before: RobotSnapshot, { entry, holder }: RobotSnapshot): boolean {
   if (holder === undefined || entry === undefined) return true;
-  if (isDeadHere(holder, hostname())) return true;
+  if (isDeadLocalProcess(holder, hostname())) return true;
   const { generation, pid } = before.entry ?? {};
   return entry.generation !== generation || entry.pid !== pid || entry.state !== "running";
 }
 
-function describe(robot: RobotId, before: Sight, after: Sight): string {
+function describe(robot: RobotId, before: RobotSnapshot, after: RobotSnapshot): string {
   const { host = "an unknown host", pid = 0, generation = 0 } = before.entry ?? {};
-  const killed = `killed ${robot} (process ${pid} on ${host}, life ${generation})`;
+  const killed = `killed ${robot} (process ${pid} on ${host}, generation ${generation})`;
   const { entry } = after;
   if (entry?.state === "running" && entry.generation !== generation) {
-    return `${killed}; it runs again as process ${entry.pid} on ${entry.host}, life ${entry.generation}`;
+    return `${killed}; restarted as process ${entry.pid} on ${entry.host}, generation ${entry.generation}`;
   }
-  if (entry?.state === "restarting") return `${killed}; it is about to be restarted`;
-  if (entry?.state === "failed") return `${killed}; its restart budget is spent`;
-  return `${killed}; no process runs it now`;
+  if (entry?.state === "restarting") return `${killed}; restart pending`;
+  if (entry?.state === "failed") return `${killed}; restart budget exhausted`;
+  return `${killed}; not restarted`;
 }

@@ -1,13 +1,13 @@
 /**
- * A lease on the name of a run, held by the process that deals and watches the run. Another process
- * can reuse the name only when the lease is free.
+ * A lease on a run name, held by the run's coordinator. The name can only be reused once the lease
+ * is free.
  *
  * @module
  */
 import { ownCommand } from "../../robots/platform/own_command.ts";
 import type { Redis } from "ioredis";
 import { robotId } from "../../robots/engine/ids.ts";
-import { lookUntil } from "../../robots/platform/deadline.ts";
+import { pollUntil } from "../../robots/platform/deadline.ts";
 import { close, connect, whenReady } from "../../robots/redis/connect.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import { LEASE_MS, Leases, RENEW_MS } from "../../coordinator/run/host/leases.ts";
@@ -17,11 +17,11 @@ import { removeKeys } from "./clean.ts";
 import { endRun } from "./stop.ts";
 import { describeHolders, waitForLeases } from "./wait_for_leases.ts";
 
-/** Stands for a robot's name in the key of the lease. */
+/** Used in place of a robot name in the lease key. */
 const COORDINATOR = robotId("coordinator");
 
-/** The lease of a dead process expires in this time. */
-const GONE_MS_MAX = 2 * LEASE_MS;
+/** How long to wait for the lease of a dead coordinator to expire. */
+const EXPIRY_WAIT_MS = 2 * LEASE_MS;
 
 export interface NameLeaseOptions {
   readonly redisUrl: string;
@@ -46,16 +46,16 @@ export class NameLease {
   }
 
   /**
-   * Takes the lease, and removes an earlier run if asked to.
+   * Acquires the lease and, with `again`, deletes the previous run.
    *
-   * @throws UserError when another process holds it.
+   * @throws UserError if another process holds the lease.
    */
-  static async take(options: NameLeaseOptions): Promise<NameLease> {
+  static async acquire(options: NameLeaseOptions): Promise<NameLease> {
     const lease = new NameLease(options);
     try {
       await whenReady(lease.#client);
-      await lease.#acquire(options.again ? GONE_MS_MAX : 0);
-      if (options.again) await lease.#removeEarlier();
+      await lease.#acquire(options.again ? EXPIRY_WAIT_MS : 0);
+      if (options.again) await lease.#removePreviousRun();
       return lease;
     } catch (error) {
       await lease.release();
@@ -65,18 +65,18 @@ export class NameLease {
 
   async release(): Promise<void> {
     clearInterval(this.#renewal);
-    // Without Redis it expires.
+    // If Redis is unavailable, the lease simply expires.
     await this.#leases.release(COORDINATOR, this.#holder).catch(() => {});
     await close(this.#client);
   }
 
-  async #acquire(patienceMs: number): Promise<void> {
+  async #acquire(timeoutMs: number): Promise<void> {
     const take = (): Promise<boolean> => this.#leases.acquire(COORDINATOR, this.#holder);
-    if (!(await lookUntil(patienceMs, take, (isTaken) => isTaken))) {
+    if (!(await pollUntil(timeoutMs, take, (isTaken) => isTaken))) {
       const holders = await this.#leases.holders([COORDINATOR]);
       const { run } = this.#store;
       throw new UserError(
-        `cannot start because the run name is in use: ${run} is watched by ${holders.get(COORDINATOR)}; choose another --run or end it with ${ownCommand()} stop ${run}`,
+        `cannot start: the run name is in use (${run} is coordinated by ${holders.get(COORDINATOR)}); choose another --run or stop the run with ${ownCommand()} stop ${run}`,
       );
     }
     const own = new Map([[COORDINATOR, this.#holder]]);
@@ -85,15 +85,18 @@ export class NameLease {
     this.#renewal = setInterval(renew, RENEW_MS);
   }
 
-  /** Its robots end first: what they still write would be taken for the next run's. */
-  async #removeEarlier(): Promise<void> {
+  /**
+   * Deletes the previous run. Its robots are stopped first, so that their writes do not leak into
+   * the new run.
+   */
+  async #removePreviousRun(): Promise<void> {
     const { run, keys } = this.#store;
     if ((await this.#store.describe()) === undefined) return;
-    await endRun(this.#store, "its coordinator was gone, and another run began under its name");
+    await endRun(this.#store, "the coordinator died and a new run reused the name");
     const left = await waitForLeases(this.#store);
     if (left.size > 0) {
       throw new UserError(
-        `cannot start because robots of the last run ${run} do not end: ${describeHolders(left)}`,
+        `cannot start: robots of the previous run ${run} are still running: ${describeHolders(left)}`,
       );
     }
     await removeKeys(this.#store, keys.lease(COORDINATOR));

@@ -1,5 +1,5 @@
 /**
- * What the commands on an existing run have in common: they find its Redis and close every
+ * Helpers for commands that operate on an existing run: finding its Redis and managing the
  * connection.
  *
  * @module
@@ -24,7 +24,7 @@ export interface OpenRun {
   readonly redis: FoundRedis;
 }
 
-/** A command whose first argument is the name of a run. */
+/** Creates a command whose first argument is a run name. */
 export function commandOnRun(name: string, description: string): Command {
   return new Command(name)
     .description(description)
@@ -34,9 +34,9 @@ export function commandOnRun(name: string, description: string): Command {
 }
 
 /**
- * Does `work` on the Redis of a run that may not be there.
+ * Calls `work` with the run's store, whether or not the run exists.
  *
- * @throws UserError when Redis does not answer.
+ * @throws UserError if Redis is unreachable.
  */
 export async function withStore<T>(
   run: RunName,
@@ -54,9 +54,9 @@ export async function withStore<T>(
 }
 
 /**
- * Does `work` on a run.
+ * Calls `work` with an existing run.
  *
- * @throws UserError when Redis does not answer or has no such run.
+ * @throws UserError if Redis is unreachable or the run does not exist.
  */
 export async function withRun<T>(
   run: RunName,
@@ -71,5 +71,5 @@ export async function withRun<T>(
 }
 
 export function unknownRun(run: RunName, redis: FoundRedis): UserError {
-  return new UserError(`there is no run ${run} in ${redis.source}`);
+  return new UserError(`run ${run} not found in ${redis.source}`);
 }

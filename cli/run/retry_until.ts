@@ -1,11 +1,13 @@
 /**
- * Retries that end when the process is stopped.
+ * A cancelable retry loop with a deadline.
  *
  * @module
  */
 import { UserError } from "../../robots/platform/user_error.ts";
 
-/** Pause between two tries: robots may wait for days, many on one machine. */
+/**
+ * Delay between attempts. It is fairly long because many robots on one machine may wait for days.
+ */
 const RETRY_MS = 500;
 
 export class RetryUntil {
@@ -13,13 +15,13 @@ export class RetryUntil {
   readonly #onWait: (reason: string) => void;
   readonly #stopped = Promise.withResolvers<void>();
   #isStopped = false;
-  #isFulfilled = false;
-  #told: string | undefined;
-  #hurry = (): void => {};
+  #retriesDisabled = false;
+  #lastReason: string | undefined;
+  #wake = (): void => {};
 
   /**
-   * @param waitMs How long it retries.
-   * @param onWait Called with the reason whenever that has changed.
+   * @param waitMs How long to keep retrying.
+   * @param onWait Called whenever the reason for waiting changes.
    */
   constructor(waitMs: number, onWait: (reason: string) => void) {
     this.#endMs = performance.now() + waitMs;
@@ -33,41 +35,44 @@ export class RetryUntil {
   stop(): void {
     this.#isStopped = true;
     this.#stopped.resolve();
-    this.#hurry();
+    this.#wake();
   }
 
-  /** Calls `fn` when it is stopped, also when it has been. */
+  /** Calls `fn` when the loop is stopped, even if that has already happened. */
   onStop(fn: () => void): void {
     void this.#stopped.promise.then(fn);
   }
 
-  /** From now on an error is the end: there is nothing more to wait for. */
-  fulfilled(): void {
-    this.#isFulfilled = true;
+  /** Makes all later errors fatal instead of retrying them. */
+  disableRetries(): void {
+    this.#retriesDisabled = true;
   }
 
-  /** Lets a moment pass before the next try, or less when it is stopped. */
+  /** Waits before the next attempt. Returns early if the loop is stopped. */
   async pause(reason: string): Promise<void> {
-    if (reason !== this.#told) this.#onWait((this.#told = reason));
+    if (reason !== this.#lastReason) this.#onWait((this.#lastReason = reason));
     if (this.#isStopped) return;
     await new Promise<void>((resolve) => {
       const timer = setTimeout(resolve, RETRY_MS);
-      this.#hurry = () => {
+      this.#wake = () => {
         clearTimeout(timer);
         resolve();
       };
     });
   }
 
-  /** Tries until it works, time is up (then it throws the last error), or it is stopped. */
+  /**
+   * Retries until `attempt` succeeds. Returns `undefined` if stopped, and throws the last error at
+   * the deadline.
+   */
   async untilDone<T>(attempt: () => Promise<T>): Promise<T | undefined> {
     while (!this.#isStopped) {
       try {
         return await attempt();
       } catch (error) {
-        const hopeless = error instanceof UserError && error.exitCode === 2;
-        const late = performance.now() + RETRY_MS > this.#endMs;
-        if (this.#isFulfilled || hopeless || late) throw error;
+        const isUsageError = error instanceof UserError && error.exitCode === 2;
+        const timedOut = performance.now() + RETRY_MS > this.#endMs;
+        if (this.#retriesDisabled || isUsageError || timedOut) throw error;
         await this.pause(error instanceof Error ? error.message : String(error));
       }
     }

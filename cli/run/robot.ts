@@ -1,5 +1,5 @@
 /**
- * `hearsay robot RUN`: one robot, in this very process, joins a run from any machine.
+ * `hearsay robot RUN`: joins a run from any machine, running one robot in this process.
  *
  * @module
  */
@@ -10,7 +10,7 @@ import { close, connect, whenReady } from "../../robots/redis/connect.ts";
 import type { FoundRedis } from "../../coordinator/run/redis_server/find.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import { Leases } from "../../coordinator/run/host/leases.ts";
-import { checkNeeds, CONNECTIONS } from "../../coordinator/run/redis_server/needs.ts";
+import { checkRequirements, CONNECTIONS } from "../../coordinator/run/redis_server/requirements.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
 import { EXIT_PANIC } from "../../robots/process/host_protocol.ts";
 import type { InstanceEnd } from "../../robots/process/robot_instance.ts";
@@ -20,14 +20,14 @@ import { ownHolder } from "../../coordinator/run/host/lease_holder.ts";
 import { StandaloneRobot } from "../../coordinator/run/host/standalone_robot.ts";
 import { checkRobots } from "../../coordinator/run/nemesis/change_faults.ts";
 import { commandOnRun, type OpenRun, type RunFlags, unknownRun, withStore } from "./open_run.ts";
-import { hostNameOption, logLevelOption, switchFromEnvironment } from "../shared/shared_options.ts";
+import { hostNameOption, logLevelOption, booleanFromEnv } from "../shared/shared_options.ts";
 import {
   type Slot,
   type SlotClaimant,
   claimAnySlot,
   claimSlot,
 } from "../../coordinator/run/host/claim_slot.ts";
-import { robotId, wholeNumber } from "../shared/values.ts";
+import { robotId, integerInRange } from "../shared/values.ts";
 import { onSignals } from "../shared/signals.ts";
 import { RetryUntil } from "./retry_until.ts";
 
@@ -42,19 +42,19 @@ interface Flags extends RunFlags {
 const DAY_MS = 86_400_000;
 
 export function robotCommand(): Command {
-  return commandOnRun("robot", "Join a run with one robot: take a free place, or a new one.")
+  return commandOnRun("robot", "Join a run as a single robot, in a free slot or a new one.")
     .addOption(
-      new Option("--robot <name>", "take exactly this place")
-        .argParser(robotId)
-        .env("HEARSAY_ROBOT"),
+      new Option("--robot <name>", "slot to claim").argParser(robotId).env("HEARSAY_ROBOT"),
     )
     .addOption(
-      new Option("--wait-ms <n>", "wait this long for Redis, the run and a place")
-        .argParser(wholeNumber(0, DAY_MS))
+      new Option("--wait-ms <n>", "how long to wait for Redis, the run and a slot")
+        .argParser(integerInRange(0, DAY_MS))
         .default(0)
         .env("HEARSAY_WAIT_MS"),
     )
-    .addOption(new Option("--again", "wait for a run under way, and for the next one after it"))
+    .addOption(
+      new Option("--again", "wait for an active run, and join each later run with the same name"),
+    )
     .addOption(hostNameOption())
     .addOption(logLevelOption())
     .addHelpText(
@@ -62,113 +62,118 @@ export function robotCommand(): Command {
       `
 Examples:
   hearsay run --run demo --redis redis://10.0.0.5 --hosted 0
-  hearsay robot demo --redis redis://10.0.0.5                  on any machine, as often as you like
-  hearsay robot demo --redis redis://10.0.0.5 --wait-ms 60000  may start before the run does
-  hearsay robot demo --robot r3                                a certain place
-  hearsay robot demo --again                                   every run of that name
+  hearsay robot demo --redis redis://10.0.0.5                  add a robot from any machine
+  hearsay robot demo --redis redis://10.0.0.5 --wait-ms 60000  wait for the run to start
+  hearsay robot demo --robot r3                                claim a specific slot
+  hearsay robot demo --again                                   join every run with this name
 
-It takes a place that nobody runs, with its share and a new life; when every place is taken it joins
-as a new robot that knows nothing yet.
-Exit code: 0 the run ended or it was told to stop, 70 an invariant was violated, 1 anything else,
-2 wrong usage; with --again a wrong address is 0, too, so that nobody starts it again and again.`,
+The robot claims a free slot and starts from that slot's share. If every slot is taken, it joins
+under a new name with an empty share.
+Exit code: 0 run ended or robot stopped, 70 invariant violation, 1 other failure,
+2 usage error. With --again, an invalid Redis URL exits with 0 to avoid a restart loop.`,
     )
     .action(perform);
 }
 
 async function perform(run: RunName, flags: Flags): Promise<void> {
   const logger = makeLogger(flags.logLevel, { run, host: flags.hostName });
-  const again = flags.again === true || switchFromEnvironment("HEARSAY_AGAIN");
-  const makeWish = (): RetryUntil =>
+  const again = flags.again === true || booleanFromEnv("HEARSAY_AGAIN");
+  const createRetry = (): RetryUntil =>
     new RetryUntil(again ? Infinity : flags.waitMs, (reason) =>
       logger.info({ event: "robot-waiting", reason }),
     );
-  let wish = makeWish();
-  const release = onSignals(() => wish.stop());
+  let retry = createRetry();
+  const release = onSignals(() => retry.stop());
   try {
     for (;;) {
-      const end = await wish.untilDone(() =>
+      const end = await retry.untilDone(() =>
         withStore(run, flags, async (store, redis) => {
           for (const warning of redis.warnings) logger.warn({ event: "redis-warning", warning });
-          const open = await findRun(store, redis, again ? wish : undefined);
-          return open && live(open, flags, wish, logger);
+          const open = await findRun(store, redis, again ? retry : undefined);
+          return open && runRobot(open, flags, retry, logger);
         }),
       );
       if (end?.kind === "panic") process.exitCode = EXIT_PANIC;
       if (end?.kind === "failed") throw failure(run, end.error);
-      if (!again || wish.isStopped || end?.kind === "panic") {
+      if (!again || retry.isStopped || end?.kind === "panic") {
         logger.info({ event: "robot-ended", reason: end?.kind ?? "stopped" });
         return;
       }
-      wish = makeWish();
+      retry = createRetry();
     }
   } catch (error) {
-    const known = error instanceof UserError ? error : failure(run, error);
-    if (!again || known.exitCode !== 2) throw known;
-    process.stderr.write(`hearsay: ${known.message}\n`);
+    const userError = error instanceof UserError ? error : failure(run, error);
+    if (!again || userError.exitCode !== 2) throw userError;
+    process.stderr.write(`hearsay: ${userError.message}\n`);
   } finally {
     release();
   }
 }
 
 /**
- * A run that can be joined; `undefined` when it has ended.
+ * Finds a run to join. Returns `undefined` if the run has ended.
  *
- * @param patient If given, waits for a run.
- * @throws UserError when there is none.
+ * @param retry If set, waits for an active run.
+ * @throws UserError if the run does not exist and `retry` is not set.
  */
 async function findRun(
   { redis: client, run }: RunStore,
   redis: FoundRedis,
-  patient: RetryUntil | undefined,
+  retry: RetryUntil | undefined,
 ): Promise<OpenRun | undefined> {
   for (;;) {
-    // A store is bound to one run.
+    // Create a new store each time, because a store binds to the first run it sees.
     const store = new RunStore(client, run);
-    // Before the deal is complete, places would be missing.
+    // Wait until all shares are stored, or some slots would be missing.
     const description = await store.describeOpen();
-    if (description === undefined && patient === undefined) throw unknownRun(run, redis);
+    if (description === undefined && retry === undefined) throw unknownRun(run, redis);
     if (description !== undefined && !hasEnded(description.state)) {
       return { store, description, redis };
     }
-    if (patient === undefined || patient.isStopped) return undefined;
-    await patient.pause(description === undefined ? "there is no run yet" : "the run has ended");
+    if (retry === undefined || retry.isStopped) return undefined;
+    await retry.pause(
+      description === undefined ? "the run does not exist yet" : "the run has ended",
+    );
   }
 }
 
-async function live(
+async function runRobot(
   { store, redis, description }: OpenRun,
   flags: Flags,
-  wish: RetryUntil,
+  retry: RetryUntil,
   logger: ReturnType<typeof makeLogger>,
 ): Promise<InstanceEnd> {
   const { hostName, dir } = flags;
   const ticks = description.config.ticks === "bullmq" ? CONNECTIONS.ticks : 0;
-  // One of its connections is open already.
-  await checkNeeds(redis.url, { run: store.run, connections: CONNECTIONS.robot - 1 + ticks });
+  // The command connection is already open.
+  await checkRequirements(redis.url, {
+    run: store.run,
+    connections: CONNECTIONS.robot - 1 + ticks,
+  });
   const holder = ownHolder(hostName);
   const leases = new Leases(store.redis, store.keys);
   const blocking = connect(redis.url, { role: "blocking", name: "hearsay-inbox" });
   try {
     await whenReady(blocking);
-    const place = await findPlace({ store, leases, holder, hostName }, flags.robot);
-    wish.fulfilled();
+    const slot = await findSlot({ store, leases, holder, hostName }, flags.robot);
+    retry.disableRetries();
     const robot = new StandaloneRobot({
       redisUrl: redis.url,
       store,
       leases,
       description,
       blocking,
-      place,
+      slot,
       holder,
       hostName,
       dir,
       logger,
     });
-    wish.onStop(() => robot.stop());
-    const end = await robot.live();
-    if (end.kind === "ousted") {
-      // Every further step would be one of two robots with the same name.
-      process.stderr.write(`hearsay: ${place.robot} of ${store.run} is run by ${end.by} now\n`);
+    retry.onStop(() => robot.stop());
+    const end = await robot.run();
+    if (end.kind === "superseded") {
+      // Exit immediately, so that two robots never act under the same name.
+      process.stderr.write(`hearsay: ${slot.robot} of ${store.run} was taken over by ${end.by}\n`);
       process.exit(1);
     }
     return end;
@@ -177,17 +182,17 @@ async function live(
   }
 }
 
-async function findPlace(seeker: SlotClaimant, wanted: RobotId | undefined): Promise<Slot> {
-  if (wanted === undefined) return claimAnySlot(seeker);
-  const { store, leases } = seeker;
-  await checkRobots(store, [wanted], `cannot run ${wanted}`);
-  const place = await claimSlot(seeker, wanted);
-  if (place !== undefined) return place;
-  const holder = (await leases.holders([wanted])).get(wanted) ?? "another process";
-  throw new UserError(`cannot run ${wanted} of ${store.run} because it is run by ${holder}`);
+async function findSlot(claimant: SlotClaimant, requested: RobotId | undefined): Promise<Slot> {
+  if (requested === undefined) return claimAnySlot(claimant);
+  const { store, leases } = claimant;
+  await checkRobots(store, [requested], `cannot run ${requested}`);
+  const slot = await claimSlot(claimant, requested);
+  if (slot !== undefined) return slot;
+  const holder = (await leases.holders([requested])).get(requested) ?? "another process";
+  throw new UserError(`cannot run ${requested} of ${store.run}: the slot is held by ${holder}`);
 }
 
 function failure(run: RunName, error: unknown): UserError {
   const reason = error instanceof Error ? error.message : String(error);
-  return new UserError(`the robot of ${run} failed: ${reason}`);
+  return new UserError(`robot failed in run ${run}: ${reason}`);
 }

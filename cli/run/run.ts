@@ -1,20 +1,24 @@
 /**
- * `hearsay run`: deals a secret, hosts robots, and watches them.
+ * `hearsay run`: distributes a secret, hosts the robots and monitors the run.
  *
  * @module
  */
 import { randomBytes } from "node:crypto";
 import { resolve } from "node:path";
 import { Command, Option } from "commander";
+import { RUNS_FROM_SOURCE } from "../../robots/platform/paths.ts";
 import { DELAY_MS_MAX, DUPLICATE_COPIES_MAX } from "../../robots/faults/plan.ts";
-import { lookUntil } from "../../robots/platform/deadline.ts";
+import { pollUntil } from "../../robots/platform/deadline.ts";
 import { makeLogger } from "../../robots/platform/logger.ts";
 import { CHUNK_BYTES_MAX, SECRET_BYTES_MAX } from "../../robots/secret/split.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
-import { checkNeeds, needsOfRun } from "../../coordinator/run/redis_server/needs.ts";
+import {
+  checkRequirements,
+  runRequirements,
+} from "../../coordinator/run/redis_server/requirements.ts";
 import { Run } from "../../coordinator/run/run.ts";
 import { HEALTHY_MS, killEveryMsMin } from "../../coordinator/run/policy/restart_policy.ts";
-import { checkOutput } from "../../coordinator/run/output_folder.ts";
+import { checkOutput } from "../../coordinator/run/run_directory.ts";
 import { DEFAULT_SECRET, type RunOptions } from "../../coordinator/run/options.ts";
 import { BULLMQ_PERIOD_MS_MIN } from "../../coordinator/run/bullmq/ticks.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
@@ -39,20 +43,23 @@ import {
   jsonOption,
   logLevelOption,
   redisOption,
-  switchFromEnvironment,
+  booleanFromEnv,
 } from "../shared/shared_options.ts";
-import { PORT_MAX, rate, runName, wholeNumber } from "../shared/values.ts";
+import { PORT_MAX, rate, runName, integerInRange } from "../shared/values.ts";
 import { RetryUntil } from "./retry_until.ts";
 
-/** Robots of one run: each is a process of some 30 MB, unless other machines help. */
+/** Maximum number of robots in a run. Each is a process that uses about 30 MB. */
 const ROBOTS_MAX = 1000;
 
 const DAY_MS = 86_400_000;
 
-/** Redis may be started together with the run; on a busy machine a container takes its time. */
+/**
+ * How long to wait for a Redis that starts together with the run. Containers start slowly on a busy
+ * machine.
+ */
 const REDIS_MS_MAX = 30_000;
 
-/** How long a run waits for somebody who wants to see it: to click on an address takes seconds. */
+/** How long `--watch` delays the run to give the user time to open the page. */
 const VIEWER_MS_MAX = 15_000;
 
 interface Flags
@@ -67,6 +74,7 @@ interface Flags
   readonly faults?: string;
   readonly hosted?: number;
   readonly redis?: string;
+  readonly downloadRedis?: boolean;
   readonly again?: boolean;
   readonly watch?: number;
   readonly control?: boolean;
@@ -77,58 +85,72 @@ interface Flags
 const COPIES_DEFAULT = 2;
 
 export function runCommand(): Command {
-  const robots = wholeNumber(1, ROBOTS_MAX);
-  const period = wholeNumber(1, DAY_MS);
+  const robots = integerInRange(1, ROBOTS_MAX);
+  const period = integerInRange(1, DAY_MS);
   return new RunCommand("run")
-    .description("Deal a secret to robots and watch them gossip until one has it all.")
-    .option("--robots <n>", "robots to deal the secret to", robots, 10)
-    .addOption(new Option("--secret <text>", "the secret").conflicts("secretFile"))
-    .option("--secret-file <file>", "a file as the secret, any bytes")
-    .option("--chunk-bytes <n>", "deal chunks of n bytes", wholeNumber(1, CHUNK_BYTES_MAX))
-    .option("--copies <n>", `robots that each word is dealt to (default: 2)`, robots)
-    .option("--gossip-ms <n>", "period between gossip ticks", wholeNumber(1, 60_000), 100)
+    .description("Split a secret among robots, which gossip until one has reconstructed it.")
+    .option("--robots <n>", "number of robots", robots, 10)
+    .addOption(new Option("--secret <text>", "secret text to distribute").conflicts("secretFile"))
+    .option("--secret-file <file>", "read the secret from a file (may be binary)")
+    .option(
+      "--chunk-bytes <n>",
+      "split the secret into n-byte chunks instead of words",
+      integerInRange(1, CHUNK_BYTES_MAX),
+    )
+    .option("--copies <n>", `number of robots that start with each word (default: 2)`, robots)
+    .option("--gossip-ms <n>", "gossip interval", integerInRange(1, 60_000), 100)
     .option(
       "--quiet-ms <n>",
-      "how long a winner must have learned nothing",
-      wholeNumber(0, DAY_MS),
+      "time without new words before a robot may claim the win",
+      integerInRange(0, DAY_MS),
       1000,
     )
-    .option("--timeout-ms <n>", "give up after this", period, 60_000)
-    .option("--loss <rate>", "share of messages that get lost", rate, 0.1)
-    .option("--duplicate <rate>", "share of messages that arrive several times", rate, 0.1)
+    .option("--timeout-ms <n>", "time limit for the run", period, 60_000)
+    .option("--loss <rate>", "fraction of messages to drop", rate, 0.1)
+    .option("--duplicate <rate>", "fraction of messages to duplicate", rate, 0.1)
     .option(
       "--duplicate-count <n>",
-      "how often these arrive",
-      wholeNumber(1, DUPLICATE_COPIES_MAX + 1),
+      "total deliveries of a duplicated message",
+      integerInRange(1, DUPLICATE_COPIES_MAX + 1),
       2,
     )
-    .option("--delay-ms <n>", "delay messages by n to 2n ms", wholeNumber(0, DELAY_MS_MAX), 5)
-    .option("--inbox-max <n>", "entries that an inbox can hold", wholeNumber(1, 1_000_000), 1024)
+    .option("--delay-ms <n>", "delay messages by n to 2n ms", integerInRange(0, DELAY_MS_MAX), 5)
+    .option(
+      "--inbox-max <n>",
+      "maximum number of entries per inbox",
+      integerInRange(1, 1_000_000),
+      1024,
+    )
     .addOption(exchangeOption("push-pull"))
-    .option("--fanout <n>", "peers that a robot gossips with at each tick", wholeNumber(1, 100), 1)
-    .option("--kill-every-ms <n>", "kill -9 a random robot this often", period)
-    .option("--faults <file>", "fault plan (JSON), after the rules of the flags")
-    .option("--seed <text>", "decides the deal, the peers and the faults (default: random)")
+    .option("--fanout <n>", "number of peers contacted per tick", integerInRange(1, 100), 1)
+    .option("--kill-every-ms <n>", "interval at which to SIGKILL a random robot", period)
+    .option("--faults <file>", "fault plan (JSON), applied after the fault flags")
+    .option("--seed <text>", "seed for shares, peer selection and faults (default: random)")
     .addOption(
       choiceOption(
         "--ticks <source>",
-        "timer: for very short periods",
+        "tick source; use timer for very short intervals",
         ["bullmq", "timer"],
         "bullmq",
       ),
     )
-    .option("--run <name>", "name of the run (default: made from the time)", runName)
-    .option("--again", "replace the run that has this name, once it has ended")
-    .option("--hosted <n>", "robots to host here (default: all)", wholeNumber(0, ROBOTS_MAX))
+    .option("--run <name>", "run name (default: generated from the time)", runName)
+    .option("--again", "replace a finished run with the same name")
+    .option(
+      "--hosted <n>",
+      "number of robots to host on this machine (default: all)",
+      integerInRange(0, ROBOTS_MAX),
+    )
     .addOption(hostNameOption())
     .addOption(redisOption())
-    .option("--out <file>", "where the winner writes (default: secret.txt in the run's folder)")
+    .option("--download-redis", "download Redis if none is found (always enabled in a clone)")
+    .option("--out <file>", "output file (default: secret.txt in the run's directory)")
     .addOption(dirOption())
     .addOption(jsonOption())
-    .option("--no-live", "plain lines instead of the live view")
+    .option("--no-live", "print plain lines instead of the live view")
     .addOption(
-      new Option("--watch [port]", "show it in the browser, too (port: any that is free)")
-        .argParser(wholeNumber(0, PORT_MAX))
+      new Option("--watch [port]", "also serve a live web page (default: a free port)")
+        .argParser(integerInRange(0, PORT_MAX))
         .preset("0"),
     )
     .addOption(controlOption().implies({ watch: 0 }))
@@ -141,19 +163,19 @@ Examples:
   hearsay run --robots 20 --loss 0.3 --duplicate 0.2
   hearsay run --secret-file picture.png --chunk-bytes 4096 --out copy.png
   hearsay run --kill-every-ms 200 --json
-  hearsay run --redis redis://10.0.0.5 --hosted 0    deal and watch; other machines run the robots
+  hearsay run --redis redis://10.0.0.5 --hosted 0    coordinate only; other machines run the robots
 
 Every option --some-name can also be set as HEARSAY_SOME_NAME.
-Exit code: 0 one winner and a correct file, 1 anything else, 2 wrong usage.`,
+Exit code: 0 one winner and a correct file, 1 failure, 2 usage error.`,
     )
     .action(perform);
 }
 
-/** Each option that takes a value can also be set as a variable. */
+/** Binds every option that takes a value to a HEARSAY_* environment variable. */
 class RunCommand extends Command {
   override addOption(option: Option): this {
     const variable = `HEARSAY_${option.name().replaceAll("-", "_").toUpperCase()}`;
-    // Once it has been added, commander does not look at its variable any more.
+    // Commander only honors a variable that is bound before the option is added.
     if (option.required) option.env(variable);
     return super.addOption(option);
   }
@@ -161,42 +183,44 @@ class RunCommand extends Command {
 
 async function perform(flags: Flags, command: Command): Promise<void> {
   const started = performance.now();
-  const again = flags.again === true || switchFromEnvironment("HEARSAY_AGAIN");
-  const checked = await check({ ...flags, again });
-  const wanted = { ...checked, ...repeating(command, checked.seed) };
-  const json = flags.json === true || switchFromEnvironment("HEARSAY_JSON");
+  const again = flags.again === true || booleanFromEnv("HEARSAY_AGAIN");
+  const checked = await resolveOptions({ ...flags, again });
+  const options = { ...checked, ...reproductionOptions(command, checked.seed) };
+  const json = flags.json === true || booleanFromEnv("HEARSAY_JSON");
   const watcher = makeWatcher({
     json,
-    live: flags.live && !switchFromEnvironment("HEARSAY_NO_LIVE"),
+    live: flags.live && !booleanFromEnv("HEARSAY_NO_LIVE"),
   });
-  const logger = makeLogger(wanted.logLevel, { run: wanted.run, host: wanted.hostName });
-  if (wanted.out !== undefined) await checkOutput(wanted.out);
-  // Where runs follow each other, everything may have been started at once.
+  const logger = makeLogger(options.logLevel, { run: options.run, host: options.hostName });
+  if (options.out !== undefined) await checkOutput(options.out);
+  const allowDownload =
+    flags.downloadRedis === true || booleanFromEnv("HEARSAY_DOWNLOAD_REDIS") || RUNS_FROM_SOURCE;
+  // With --again (as under Compose), Redis may still be starting.
   const redis = await new RetryUntil(again ? REDIS_MS_MAX : 0, () => {}).untilDone(() =>
-    findRedisWith(wanted.redisUrl, (line) => watcher.note(line)),
+    findRedisWith(options.redisUrl, (line) => watcher.note(line), allowDownload),
   );
   if (redis === undefined) return;
   let name: NameLease | undefined;
   let page: WatchedRun | undefined;
   try {
-    await checkNeeds(redis.url, needsOfRun(wanted));
-    const holder = ownHolder(wanted.hostName);
-    name = await NameLease.take({ redisUrl: redis.url, run: wanted.run, holder, again });
-    const run = new Run(wanted, redis, watcher, logger);
+    await checkRequirements(redis.url, runRequirements(options));
+    const holder = ownHolder(options.hostName);
+    name = await NameLease.acquire({ redisUrl: redis.url, run: options.run, holder, again });
+    const run = new Run({ options, redisUrl: redis.url, watcher, logger });
     let isInterrupted = false;
     const release = onSignals((signal) => {
       isInterrupted = true;
-      run.interrupt(`it was interrupted by ${signal}`);
+      run.interrupt(`interrupted by ${signal}`);
     });
     try {
-      await run.prepare(async () => {
-        watcher.note(`run ${wanted.run}, seed ${wanted.seed}, ${redis.source}`);
+      await run.prepare(async (directory) => {
+        watcher.note(`run ${options.run}, seed ${options.seed}, ${redis.source}`);
         for (const warning of redis.warnings) watcher.note(`warning: ${warning}`);
-        warnOfKills(wanted);
-        page = await openPage(flags, run.directory, wanted.run, redis.url, watcher);
+        warnOnFrequentKills(options);
+        page = await openPage(flags, directory, options.run, redis.url, watcher);
         const { viewers = () => 1 } = page ?? {};
-        if (isAtTerminal())
-          await lookUntil(VIEWER_MS_MAX, async () => isInterrupted || viewers() > 0, Boolean);
+        if (isInteractive())
+          await pollUntil(VIEWER_MS_MAX, async () => isInterrupted || viewers() > 0, Boolean);
       });
       const outcome = await run.perform();
       printOutcome(outcome, { json, wallMs: performance.now() - started });
@@ -204,13 +228,13 @@ async function perform(flags: Flags, command: Command): Promise<void> {
     } finally {
       release();
     }
-    if (page !== undefined && isAtTerminal() && !isInterrupted) {
-      // Others may have it now.
+    if (page !== undefined && isInteractive() && !isInterrupted) {
+      // Release the run name while the page stays up.
       await name.release();
       name = undefined;
-      const shown = page;
+      const server = page;
       page = undefined;
-      await untilSignal(shown, "the page stays");
+      await untilSignal(server, "Still serving the page");
     }
   } finally {
     await page?.close();
@@ -219,8 +243,8 @@ async function perform(flags: Flags, command: Command): Promise<void> {
   }
 }
 
-/** Somebody is there who can open a page, and end it. */
-function isAtTerminal(): boolean {
+/** Checks for an interactive user, who can open the page and press Ctrl-C. */
+function isInteractive(): boolean {
   return process.stdout.isTTY;
 }
 
@@ -234,22 +258,28 @@ async function openPage(
   if (port === undefined) return undefined;
   try {
     const page = await watchRun({ run, redisUrl, port, host: "127.0.0.1", control, directory });
-    const waiting = isAtTerminal() ? ": the run begins when you open it, or soon without you" : "";
+    const waiting = isInteractive() ? ": waiting briefly for you to open the page" : "";
     watcher.note(`live at ${page.url}${waiting}`);
     return page;
   } catch (error) {
-    // The run has begun, and it can do without.
+    // The page is optional, so continue the run without it.
     watcher.note(`warning: ${(error as Error).message}`);
     return undefined;
   }
 }
 
-/** What repeats the run, without what others must not read: the secret, and the way to its Redis. */
-function repeating(command: Command, seed: string): Pick<RunOptions, "command" | "hidesSecret"> {
+/**
+ * Builds the command line that reproduces the run. The secret and the Redis URL are omitted as
+ * sensitive.
+ */
+function reproductionOptions(
+  command: Command,
+  seed: string,
+): Pick<RunOptions, "command" | "hidesSecret"> {
   const hidesSecret = command.getOptionValueSource("secret") !== undefined;
   const hidden = { secret: undefined, redis: undefined };
-  const ofThisOne = { run: undefined, again: undefined };
-  const shown = {
+  const identity = { run: undefined, again: undefined };
+  const display = {
     watch: undefined,
     control: undefined,
     live: undefined,
@@ -257,43 +287,41 @@ function repeating(command: Command, seed: string): Pick<RunOptions, "command" |
     logLevel: undefined,
   };
   return {
-    command: commandLine(command, { ...hidden, ...ofThisOne, ...shown, seed }),
+    command: commandLine(command, { ...hidden, ...identity, ...display, seed }),
     hidesSecret,
   };
 }
 
-/** Robots that are killed too often cannot win. That is allowed, but the user should know. */
-function warnOfKills({ killEveryMs, hosted, robots }: RunOptions): void {
+/** Warns if robots will be killed so often that the run may never finish. */
+function warnOnFrequentKills({ killEveryMs, hosted, robots }: RunOptions): void {
   const killed = hosted || robots;
-  const leastMs = killEveryMsMin(killed);
-  if (killEveryMs === undefined || killEveryMs >= leastMs) return;
+  const minimumMs = killEveryMsMin(killed);
+  if (killEveryMs === undefined || killEveryMs >= minimumMs) return;
   process.stderr.write(
-    `hearsay: warning: with --kill-every-ms ${killEveryMs} each of ${killed} robots lives ${killEveryMs * killed} ms on average, but restarts take ever longer after lives below ${HEALTHY_MS} ms: perhaps nobody wins; give at least ${leastMs}\n`,
+    `hearsay: warning: with --kill-every-ms ${killEveryMs} the ${killed} robots have an average uptime of ${killEveryMs * killed} ms; restarts back off below ${HEALTHY_MS} ms, so the run may never finish; use at least ${minimumMs}\n`,
   );
 }
 
-function refuse(problem: string): never {
+function failUsage(problem: string): never {
   throw new UserError(problem, 2);
 }
 
-/** @throws UserError (2) for flags that cannot be used. */
-async function check(flags: Flags & { readonly again: boolean }): Promise<RunOptions> {
+/** Validates the flags and applies defaults. @throws UserError (exit 2) if they are invalid. */
+async function resolveOptions(flags: Flags & { readonly again: boolean }): Promise<RunOptions> {
   const { robots, copies = Math.min(COPIES_DEFAULT, robots), hosted = robots, gossipMs } = flags;
   if (copies > robots) {
-    refuse(`--copies must not exceed --robots: got ${copies} copies, ${robots} robots`);
+    failUsage(`--copies must not exceed --robots: got ${copies} copies, ${robots} robots`);
   }
   if (hosted > robots) {
-    refuse(`--hosted must not exceed --robots: got ${hosted} hosted, ${robots} robots`);
+    failUsage(`--hosted must not exceed --robots: got ${hosted} hosted, ${robots} robots`);
   }
   if (flags.ticks === "bullmq" && gossipMs < BULLMQ_PERIOD_MS_MIN) {
-    refuse(
+    failUsage(
       `cannot tick every ${gossipMs} ms with BullMQ: --gossip-ms must be at least ${BULLMQ_PERIOD_MS_MIN}, or use --ticks timer`,
     );
   }
   if (flags.out !== undefined && hosted === 0) {
-    refuse(
-      "cannot write --out with --hosted 0: the winner writes, and robots of other hosts write in their own --dir",
-    );
+    failUsage("cannot use --out with --hosted 0: a winner on another host writes to its own --dir");
   }
   const run = flags.run ?? (`run-${timeStamp()}-${randomBytes(2).toString("hex")}` as RunName);
   return {
@@ -301,7 +329,7 @@ async function check(flags: Flags & { readonly again: boolean }): Promise<RunOpt
     run,
     copies,
     hosted,
-    // No result replaces an earlier one.
+    // Add a timestamp so that a repeated run does not overwrite earlier results.
     directory: flags.again ? `${run}-${timeStamp()}` : undefined,
     seed: flags.seed ?? randomBytes(4).toString("hex"),
     secret: await readSecret(flags),
@@ -311,7 +339,7 @@ async function check(flags: Flags & { readonly again: boolean }): Promise<RunOpt
   };
 }
 
-/** Now, for names that sort by time: `20261218T041733.123`. */
+/** Formats the current time for use in sortable names, such as `20261218T041733.123`. */
 function timeStamp(): string {
   return new Date().toISOString().replaceAll(/[-:Z]/g, "");
 }
@@ -322,8 +350,5 @@ async function readSecret({ secretFile, secret: text }: Flags): Promise<Uint8Arr
       ? Buffer.from(text ?? DEFAULT_SECRET)
       : readInput(secretFile, "secret");
   if (secret.length > 0 && secret.length <= SECRET_BYTES_MAX) return secret;
-  throw new UserError(
-    `cannot deal this secret: it must have 1 to ${SECRET_BYTES_MAX} bytes, got ${secret.length}`,
-    2,
-  );
+  throw new UserError(`the secret must be 1 to ${SECRET_BYTES_MAX} bytes, got ${secret.length}`, 2);
 }

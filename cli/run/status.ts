@@ -1,11 +1,11 @@
 /**
- * `hearsay status RUN`: hosts, robots, their progress, and what is wrong.
+ * `hearsay status RUN`: shows a run's robots, their progress and any warnings.
  *
  * @module
  */
 import { ownCommand } from "../../robots/platform/own_command.ts";
 import type { Command } from "commander";
-import { counted } from "../../robots/engine/format.ts";
+import { pluralize } from "../../robots/engine/format.ts";
 import { monotonicNowMs } from "../../robots/platform/clock.ts";
 import { hasEnded } from "../../robots/redis/run_config.ts";
 import { seconds } from "../../coordinator/run/observe/footer.ts";
@@ -27,7 +27,7 @@ interface Flags extends RunFlags {
 }
 
 export function statusCommand(): Command {
-  return commandOnRun("status", "Show a run: its state, its robots, its faults.")
+  return commandOnRun("status", "Show a run's state, robots and faults.")
     .addOption(jsonOption())
     .addHelpText(
       "after",
@@ -50,16 +50,19 @@ async function perform(run: RunName, flags: Flags): Promise<void> {
   for (const warning of warningsOf(status)) process.stderr.write(`hearsay: warning: ${warning}\n`);
 }
 
-/** A robot that has not reported a tick for so long is late; it reports five times a second. */
+/**
+ * A robot is highlighted after this long without a tick. Robots normally report five times a
+ * second.
+ */
 const LATE_MS = 2000;
 
 const COLUMNS: readonly Column[] = [
   { title: "robot" },
   { title: "host" },
   { title: "pid", right: true },
-  { title: "life", right: true },
+  { title: "generation", right: true },
   { title: "state" },
-  { title: "run by" },
+  { title: "lease holder" },
   { title: "backlog", right: true },
   { title: "words known", right: true },
   { title: "last tick", right: true },
@@ -74,7 +77,7 @@ const STATE_STYLES: Readonly<Record<RobotStatus["state"], TableStyle>> = {
   failed: "red",
 };
 
-/** The lines of a status; in colour where `stream` is a terminal. */
+/** Formats the status, in color if `stream` is a terminal. */
 function describeStatus(status: RunStatus, stream: NodeJS.WritableStream): string[] {
   const ended = hasEnded(status.state);
   const rows = status.robots.map((robot) => row(robot, ended));
@@ -83,7 +86,7 @@ function describeStatus(status: RunStatus, stream: NodeJS.WritableStream): strin
     `config      ${configText(status)}`,
     `winner      ${winnerText(status)}`,
     `faults      ${status.faults.length > 0 ? status.faults.join("; ") : "none"}`,
-    `quarantine  ${counted(status.quarantined, "message")}`,
+    `quarantine  ${pluralize(status.quarantined, "message")}`,
     "",
     ...table(COLUMNS, rows, stream),
   ];
@@ -93,7 +96,7 @@ function warningsOf({ run, unattended }: RunStatus): string[] {
   if (unattended.length === 0) return [];
   const names = unattended.join(", ");
   return [
-    `no process runs ${names}: start \`${ownCommand()} host ${run}\` or \`${ownCommand()} robot ${run}\` on any machine`,
+    `no process is running ${names}: start \`${ownCommand()} host ${run}\` or \`${ownCommand()} robot ${run}\` on any machine`,
   ];
 }
 
@@ -120,17 +123,17 @@ function tickAge(ageMs: number | null, ended: boolean): Cell {
 }
 
 function stateText({ state, startedAtMs, reason }: RunStatus): string {
-  if (state === "dealing") return "being dealt";
-  const since = `began ${seconds(monotonicNowMs() - startedAtMs)} ago`;
+  if (state === "dealing") return "distributing shares";
+  const since = `started ${seconds(monotonicNowMs() - startedAtMs)} ago`;
   return `${state}${reason === null ? "" : ` (${printable(reason)})`}, ${since}`;
 }
 
 function configText({ config }: RunStatus): string {
   const { secret } = config;
   return [
-    counted(config.robots, "place"),
-    `${counted(secret.wordCount, "word")} (${counted(secret.bytes, "byte")}), ${config.copies} copies of each`,
-    `${config.exchange} with ${config.fanout} every ${config.gossipMs} ms (${config.ticks})`,
+    pluralize(config.robots, "slot"),
+    `${pluralize(secret.wordCount, "word")} (${pluralize(secret.bytes, "byte")}), ${config.copies} copies of each`,
+    `${config.exchange} with fanout ${config.fanout} every ${config.gossipMs} ms (${config.ticks})`,
     `quiet ${config.quietMs} ms`,
     `timeout ${config.timeoutMs} ms`,
     `inbox ${config.inboxMax}`,
@@ -142,5 +145,5 @@ function winnerText({ winner, file }: RunStatus): string {
   if (winner === null) return "none yet";
   const { claimant, generation, digest } = winner;
   const written = file === null ? "has not written its file yet" : `wrote ${printable(file)}`;
-  return `${claimant} in life ${generation}, sha256 ${digest}, ${written}`;
+  return `${claimant} (generation ${generation}), sha256 ${digest}, ${written}`;
 }

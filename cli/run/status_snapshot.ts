@@ -1,5 +1,5 @@
 /**
- * A run as Redis shows it at one moment.
+ * Reads a snapshot of a run's status from Redis.
  *
  * @module
  */
@@ -10,7 +10,7 @@ import { inboxSizes } from "../../coordinator/run/observe/backlogs.ts";
 import { RunTally } from "../../coordinator/run/observe/run_tally.ts";
 import { Leases } from "../../coordinator/run/host/leases.ts";
 import { eventOf } from "../../robots/redis/event_stream.ts";
-import { askRedisOffsetMs } from "../../robots/redis/redis_clock.ts";
+import { fetchRedisOffsetMs } from "../../robots/redis/redis_clock.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
 import {
   hasEnded,
@@ -18,26 +18,26 @@ import {
   type RunConfig,
   type RunState,
 } from "../../robots/redis/run_config.ts";
-import { placeNames } from "../../robots/redis/robot_names.ts";
+import { slotNames } from "../../robots/redis/robot_names.ts";
 import type { Claim } from "../../robots/secret/winner_protocol.ts";
 import { readWinner } from "../../robots/redis/winner_key.ts";
 import type { OpenRun } from "./open_run.ts";
-import { inOrder } from "../../coordinator/run/host/robot_order.ts";
-import { everyEntry } from "../../robots/redis/scan_stream.ts";
+import { sortRobots } from "../../coordinator/run/host/robot_order.ts";
+import { scanEntries } from "../../robots/redis/scan_stream.ts";
 
-/** One place of a run. `null` is what is not known, or not there. */
+/** Status of one slot. Unknown or missing values are `null`. */
 export interface RobotStatus {
   readonly robot: RobotId;
   readonly host: string | null;
   readonly pid: number | null;
   readonly generation: number;
-  /** `waiting`: it has never run; `gone`: its lease is free, although it did not report its end. */
+  /** `waiting` means never started. `gone` means that the lease expired without a reported exit. */
   readonly state: RosterEntry["state"] | "waiting" | "gone";
   readonly holder: string | null;
   readonly backlog: number;
   readonly known: number | null;
   readonly total: number | null;
-  /** Whether it has a share of the deal; those that joined have none. */
+  /** Whether the robot was assigned a share. Robots that joined later have none. */
   readonly dealt: boolean;
   readonly tickAgeMs: number | null;
 }
@@ -49,7 +49,7 @@ export interface RunStatus {
   readonly config: RunConfig;
   readonly reason: string | null;
   readonly robots: readonly RobotStatus[];
-  /** Places of a run under way that no process runs. */
+  /** Slots of an active run that have no running process. */
   readonly unattended: readonly RobotId[];
   readonly winner: Claim | null;
   readonly file: string | null;
@@ -77,20 +77,20 @@ export async function takeSnapshot({ store, description }: OpenRun): Promise<Run
     unattended: hasEnded(state) ? [] : unattended(robots),
     winner: winner ?? null,
     file: fields["file"] ?? null,
-    faults: plan?.rules.map(describeRule) ?? ["a plan that cannot be used"],
+    faults: plan?.rules.map(describeRule) ?? ["invalid fault plan"],
     quarantined,
   };
 }
 
-async function robotsOf(store: RunStore, places: number, ended: boolean): Promise<RobotStatus[]> {
+async function robotsOf(store: RunStore, slots: number, ended: boolean): Promise<RobotStatus[]> {
   const { redis, keys } = store;
-  const names = inOrder(await store.places());
+  const names = sortRobots(await store.slots());
   const [roster, shares, holders, backlogs, { tally, tickedAtMs }] = await Promise.all([
     store.roster(),
     redis.hkeys(keys.shares),
     new Leases(redis, keys).holders(names),
     inboxSizes(redis, keys, names),
-    fold(store, placeNames(places)),
+    replayEvents(store, slotNames(slots)),
   ]);
   const nowMs = monotonicNowMs();
   return names.map((robot): RobotStatus => {
@@ -113,7 +113,10 @@ async function robotsOf(store: RunStore, places: number, ended: boolean): Promis
   });
 }
 
-/** The roster is outdated when a robot could not report its end. */
+/**
+ * Derives a robot's state from its lease too, since the roster is stale if the robot could not
+ * report its exit.
+ */
 function stateOf(
   entry: RosterEntry | undefined,
   holder: string | undefined,
@@ -123,15 +126,15 @@ function stateOf(
   return ended ? "stopped" : "gone";
 }
 
-/** The state of the robots as reported so far. */
-async function fold(
+/** Replays the event stream to compute each robot's progress and last tick time. */
+async function replayEvents(
   { redis, keys }: RunStore,
-  places: readonly string[],
+  slots: readonly string[],
 ): Promise<{ tally: RunTally; tickedAtMs: Map<string, number> }> {
-  const tally = new RunTally(places);
+  const tally = new RunTally(slots);
   const tickedAtMs = new Map<string, number>();
-  const offsetMs = await askRedisOffsetMs(redis);
-  for await (const entry of everyEntry(redis, keys.events)) {
+  const offsetMs = await fetchRedisOffsetMs(redis);
+  for await (const entry of scanEntries(redis, keys.events)) {
     const event = eventOf(entry, offsetMs);
     if (event === undefined) continue;
     tally.apply(event);
@@ -140,12 +143,12 @@ async function fold(
   return { tally, tickedAtMs };
 }
 
-/** A robot that is about to be restarted has no lease, but a host that lives. */
+/** Lists the robots without a lease, except those that a live host is about to restart. */
 function unattended(robots: readonly RobotStatus[]): RobotId[] {
   const holders = robots.flatMap(({ holder }) => holder ?? []);
-  const isAwaited = ({ state, host }: RobotStatus): boolean =>
+  const isRestartPending = ({ state, host }: RobotStatus): boolean =>
     state === "restarting" && holders.some((holder) => holder.startsWith(`${host}/`));
   return robots
-    .filter((status) => status.holder === null && !isAwaited(status))
+    .filter((status) => status.holder === null && !isRestartPending(status))
     .map(({ robot }) => robot);
 }

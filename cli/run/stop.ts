@@ -1,5 +1,5 @@
 /**
- * `hearsay stop RUN`: ends a run, wherever its robots are.
+ * `hearsay stop RUN`: stops a run on all machines.
  *
  * @module
  */
@@ -23,15 +23,15 @@ interface Flags extends RunFlags {
 }
 
 interface Stopped {
-  /** Set if it had ended before. */
+  /** The final state, if the run had already ended. */
   readonly before: RunState | undefined;
   readonly robots: number;
-  /** Robots that still run, and where. */
+  /** Robots that are still running, with their lease holders. */
   readonly left: ReadonlyMap<RobotId, string>;
 }
 
 export function stopCommand(): Command {
-  return commandOnRun("stop", "End a run: its robots and hosts stop wherever they are.")
+  return commandOnRun("stop", "Stop a run, including its robots and hosts on all machines.")
     .addOption(jsonOption())
     .addHelpText(
       "after",
@@ -40,7 +40,7 @@ Examples:
   hearsay stop demo
   hearsay stop demo --redis redis://10.0.0.5
 
-What it leaves in Redis goes with hearsay clean demo.`,
+Use hearsay clean demo to delete the run's keys from Redis.`,
     )
     .action(perform);
 }
@@ -53,25 +53,25 @@ async function perform(run: RunName, flags: Flags): Promise<void> {
     const result = { run, stopped: !hasEnded(before), state: before ?? "stopped", robots, tookMs };
     process.stdout.write(`${JSON.stringify({ ...result, left: Object.fromEntries(left) })}\n`);
   } else if (hasEnded(before)) {
-    process.stdout.write(`run ${run} had ended already: ${before}\n`);
+    process.stdout.write(`run ${run} has already ended: ${before}\n`);
   } else {
     const ended = robots - left.size;
-    process.stdout.write(`stopped ${run}: ${ended} of ${robots} robots ended in ${tookMs} ms\n`);
+    process.stdout.write(`stopped ${run}: ${ended} of ${robots} robots exited in ${tookMs} ms\n`);
   }
   if (left.size > 0) {
     throw new UserError(
-      `after ${LEASES_GONE_MS_MAX} ms some robots of ${run} are still run: ${describeHolders(left)}`,
+      `some robots of ${run} are still running after ${LEASES_GONE_MS_MAX} ms: ${describeHolders(left)}`,
     );
   }
 }
 
 async function stop(store: RunStore): Promise<Stopped> {
   const robots = (await heldRobots(store)).size;
-  const before = await endRun(store, "it was stopped by hearsay stop");
+  const before = await endRun(store, "stopped by hearsay stop");
   return { before, robots, left: await waitForLeases(store) };
 }
 
-/** Ends a run that is under way; returns its state if it had ended already. */
+/** Stops an active run. If the run had already ended, returns its final state. */
 export async function endRun(store: RunStore, reason: string): Promise<RunState | undefined> {
   const { changed, state } = await store.end("stopped", { reason });
   return changed ? undefined : state;

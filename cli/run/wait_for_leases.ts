@@ -1,33 +1,33 @@
 /**
- * Waits until the leases of all robots of a run are gone.
+ * Waits until all robot leases of a run are released or expired.
  *
  * @module
  */
-import { lookUntil } from "../../robots/platform/deadline.ts";
+import { pollUntil } from "../../robots/platform/deadline.ts";
 import { LEASE_MS, Leases } from "../../coordinator/run/host/leases.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
 import type { RobotId } from "../../robots/engine/ids.ts";
-import { inOrder } from "../../coordinator/run/host/robot_order.ts";
+import { sortRobots } from "../../coordinator/run/host/robot_order.ts";
 
-/** Robots have 2.5 s to end; the lease of a process that could not release it runs out after that. */
+/** Allows 2.5 s for robots to exit, plus time for unreleased leases to expire. */
 export const LEASES_GONE_MS_MAX = 2500 + LEASE_MS + 1000;
 
 export async function heldRobots(store: RunStore): Promise<Map<RobotId, string>> {
-  const robots = inOrder(await store.places());
+  const robots = sortRobots(await store.slots());
   const holders = await new Leases(store.redis, store.keys).holders(robots);
   return new Map([...holders].flatMap(([robot, holder]) => (holder ? [[robot, holder]] : [])));
 }
 
-/** Waits for the end of all leases; returns those that are left when time is up. */
+/** Waits until no leases remain. Returns the leases still held at the timeout. */
 export function waitForLeases(store: RunStore): Promise<Map<RobotId, string>> {
-  return lookUntil(
+  return pollUntil(
     LEASES_GONE_MS_MAX,
     () => heldRobots(store),
     ({ size }) => size === 0,
   );
 }
 
-/** Such as `r1, r2 (host/12)`. */
+/** Formats robots grouped by lease holder, such as `r1, r2 (host/12)`. */
 export function describeHolders(held: ReadonlyMap<RobotId, string>): string {
   const robotsOf = Map.groupBy(held.keys(), (robot) => held.get(robot)!);
   return [...robotsOf].map(([holder, robots]) => `${robots.join(", ")} (${holder})`).join("; ");

@@ -1,5 +1,5 @@
 /**
- * `hearsay watch`: a run, a mesh or the tests of a store in the browser.
+ * `hearsay watch`: shows a run, a mesh or stored test results in the browser.
  *
  * @module
  */
@@ -10,8 +10,8 @@ import {
   newestRun,
   recordedRun,
   type RecordedRun,
-  recordIn,
-} from "../../coordinator/run/output_folder.ts";
+  readRunRecord,
+} from "../../coordinator/run/run_directory.ts";
 import { LiveFeed } from "../../coordinator/ui/web/live_feed.ts";
 import { serveRun } from "../../coordinator/run/watch/live_page.ts";
 import { serveReport } from "../../coordinator/run/watch/serve_report.ts";
@@ -31,20 +31,20 @@ interface Flags extends RunFlags {
   readonly control?: boolean;
 }
 
-/** The address of a member of a mesh. */
+/** Matches the HOST:PORT address of a mesh member. */
 const MEMBER = /^\[?[\w.:-]+\]?:\d{1,5}$/;
 
 export function watchCommand(): Command {
   return new Command("watch")
-    .description("Show a run, a mesh or a store of tests in the browser, until Ctrl-C.")
+    .description("Show a run, a mesh or stored test results in the browser until Ctrl-C.")
     .argument(
-      "[what]",
-      "name of a run, HOST:PORT of a member of a mesh, or a folder (default: the newest run)",
+      "[target]",
+      "run name, HOST:PORT of a mesh member, or directory (default: the newest run)",
     )
     .addOption(portOption())
     .addOption(addressOption())
     .addOption(controlOption())
-    .addOption(new Option("--key-file <file>", "keys of the mesh, one a line"))
+    .addOption(new Option("--key-file <file>", "mesh encryption keys, one per line"))
     .addOption(redisOption())
     .addOption(dirOption())
     .addHelpText(
@@ -58,29 +58,29 @@ Examples:
   hearsay watch localhost:5001
   hearsay watch store/
 
-It reads and changes nothing, unless --control lets whoever sees the page kill robots and cut them off, as
-hearsay kill and hearsay faults do. /metrics has the figures of a run for Prometheus. At any address but loopback
-whoever looks needs the token that is printed with it.`,
+The page is read-only by default. With --control, any viewer can kill and partition robots, as with
+hearsay kill and hearsay faults. Prometheus metrics are served at /metrics. On a non-loopback address,
+viewers need the token in the printed URL.`,
     )
     .action(perform);
 }
 
 export const controlOption = (): Option =>
-  new Option("--control", "let people kill robots and change faults on the page");
+  new Option("--control", "allow killing robots and changing faults from the page");
 
-async function perform(what: string | undefined, flags: Flags): Promise<void> {
-  if (what === undefined) return showRecorded(await newestIn(flags.dir), flags);
-  if (MEMBER.test(what)) return showMesh(what, flags);
-  if (isRunName(what)) return showRun(what, flags);
-  const recorded = await recordIn(what);
-  return recorded === undefined ? serveUntilSignal(what, flags) : showRecorded(recorded, flags);
+async function perform(target: string | undefined, flags: Flags): Promise<void> {
+  if (target === undefined) return showRecorded(await newestIn(flags.dir), flags);
+  if (MEMBER.test(target)) return showMesh(target, flags);
+  if (isRunName(target)) return showRun(target, flags);
+  const recorded = await readRunRecord(target);
+  return recorded === undefined ? serveUntilSignal(target, flags) : showRecorded(recorded, flags);
 }
 
 async function newestIn(dir: string): Promise<RecordedRun> {
   const newest = await newestRun(dir);
   if (newest !== undefined) return newest;
   throw new UserError(
-    `cannot watch the newest run because there is none in ${dir}: name a run, HOST:PORT of a member of a mesh, or a folder`,
+    `no runs found in ${dir}; specify a run name, HOST:PORT of a mesh member, or a directory`,
     2,
   );
 }
@@ -93,12 +93,12 @@ async function showRun(run: RunName, flags: Flags): Promise<void> {
   );
 }
 
-/** The report of a run that is over, else the run as it goes on. */
+/** Serves the report of a finished run, or the live page of an active one. */
 async function showRecorded(recorded: RecordedRun, flags: Flags): Promise<void> {
   const { run, directory, hasEnded } = recorded;
   if (!hasEnded) return showRun(run, { ...flags, dir: dirname(directory) });
   const { port, host } = flags;
-  await untilSignal(await serveReport(directory, port, host), `the report of ${run} is`);
+  await untilSignal(await serveReport(directory, port, host), `Serving the report of ${run}`);
 }
 
 async function showMesh(member: string, { keyFile, port, host, control }: Flags): Promise<void> {
@@ -106,7 +106,7 @@ async function showMesh(member: string, { keyFile, port, host, control }: Flags)
   if (memberPort < 1 || memberPort > PORT_MAX) {
     throw new UserError(`cannot watch ${member}: its port must be from 1 to ${PORT_MAX}`, 2);
   }
-  if (control) throw new UserError("cannot control a mesh: --control is for runs", 2);
+  if (control) throw new UserError("cannot control a mesh: --control only applies to runs", 2);
   const feed = new LiveFeed();
   const keys = keyFile === undefined ? undefined : readKeys(keyFile);
   const { live, observer } = await watchMesh(feed, member, keys);

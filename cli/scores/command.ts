@@ -1,5 +1,5 @@
 /**
- * `hearsay scores`: a node of a game's leaderboard that needs no database.
+ * `hearsay scores`: runs one node of a replicated game leaderboard.
  *
  * @module
  */
@@ -11,9 +11,9 @@ import { readKeys } from "../shared/key_file.ts";
 import { readInput } from "../shared/read_input.ts";
 import { choiceOption } from "../shared/shared_options.ts";
 import { onSignals } from "../shared/signals.ts";
-import { address, type Address, robotId, wholeNumber } from "../shared/values.ts";
+import { address, type Address, robotId, integerInRange } from "../shared/values.ts";
 
-/** An hour between two comparisons is as good as none. */
+/** A longer interval would effectively disable anti-entropy. */
 const INTERVAL_MS_MAX = 3_600_000;
 
 interface Flags extends Omit<ScoresOptions, keyof Address | "token" | "keys" | "tls"> {
@@ -25,57 +25,59 @@ interface Flags extends Omit<ScoresOptions, keyof Address | "token" | "keys" | "
 }
 
 export function scoresCommand(): Command {
-  const count = wholeNumber(1, Number.MAX_SAFE_INTEGER);
+  const count = integerInRange(1, Number.MAX_SAFE_INTEGER);
   return new Command("scores")
-    .description("Keep players' scores on several servers that gossip, without a database.")
+    .description("Run a leaderboard server that replicates by gossip, without a database.")
     .addOption(
-      new Option(
-        "--id <name>",
-        "name of this node, which no other one has (default: the machine's, and the port)",
-      ).argParser(robotId),
+      new Option("--id <name>", "unique node name (default: hostname and port)").argParser(robotId),
     )
     .addOption(
-      new Option("--addr <host:port>", "address to listen at")
+      new Option("--addr <host:port>", "address to listen on")
         .argParser(address)
         .default(address("localhost:8081"), "localhost:8081"),
     )
     .addOption(
-      new Option("--peers <addresses>", "other nodes: host:port,host:port")
-        .argParser(addresses)
+      new Option("--peers <addresses>", "seed peers, as host:port,host:port")
+        .argParser(parseAddresses)
         .default([], "none"),
     )
     .addOption(
       new Option(
         "--advertise <host:port>",
-        "where others reach this node, if not at --addr",
-      ).argParser(advertised),
+        "address advertised to peers, if different from --addr",
+      ).argParser(validateAddress),
     )
     .addOption(
-      new Option("--interval-ms <ms>", "between two comparisons with another node")
-        .argParser(wholeNumber(10, INTERVAL_MS_MAX))
+      new Option("--interval-ms <ms>", "anti-entropy interval")
+        .argParser(integerInRange(10, INTERVAL_MS_MAX))
         .default(2000),
     )
     .addOption(
-      new Option("--fanout <n>", "nodes that are told of a change at once; they pass it on")
-        .argParser(wholeNumber(1, 100))
+      new Option("--fanout <n>", "number of peers to push each change to")
+        .argParser(integerInRange(1, 100))
         .default(4),
     )
     .addOption(
-      choiceOption("--merge <rule>", "which of several scores stands", SCORE_RULES, "last"),
+      choiceOption("--merge <rule>", "how a player's scores are merged", SCORE_RULES, "last"),
     )
-    .addOption(new Option("--dir <folder>", "keep scores there (default: in memory)"))
-    .addOption(new Option("--token-file <file>", "who writes must send the token in this file"))
-    .addOption(new Option("--key-file <file>", "nodes need the key in this file, one a line"))
+    .addOption(new Option("--dir <directory>", "data directory (default: in memory)"))
+    .addOption(
+      new Option("--token-file <file>", "file containing the bearer token required for writes"),
+    )
+    .addOption(new Option("--key-file <file>", "file of cluster encryption keys, one per line"))
     .addOption(new Option("--tls-cert <file>", "serve HTTPS with this certificate (PEM)"))
-    .addOption(new Option("--tls-key <file>", "and this key"))
-    .addOption(new Option("--no-get-updates", "take updates by POST alone"))
+    .addOption(new Option("--tls-key <file>", "TLS private key (PEM)"))
+    .addOption(new Option("--no-get-updates", "accept score updates only by POST"))
     .addOption(
-      new Option("--players-max <n>", "refuse more players").argParser(count).default(1_000_000),
+      new Option("--players-max <n>", "maximum number of players")
+        .argParser(count)
+        .default(1_000_000),
     )
     .addOption(
-      new Option("--writes-per-second <n>", "from one address (default: no limit)").argParser(
-        count,
-      ),
+      new Option(
+        "--writes-per-second <n>",
+        "write rate limit per client address (default: no limit)",
+      ).argParser(count),
     )
     .addHelpText(
       "after",
@@ -88,66 +90,66 @@ Examples, in three terminals:
   curl "http://localhost:8081/update?playerId=alice&score=100"
   curl "http://localhost:8082/state"`,
     )
-    .action(perform);
+    .action(runServer);
 }
 
-async function perform(flags: Flags): Promise<void> {
+async function runServer(flags: Flags): Promise<void> {
   const { addr, tokenFile, keyFile, tlsCert, tlsKey, ...others } = flags;
   if ((tlsCert === undefined) !== (tlsKey === undefined))
-    throw new UserError("cannot serve HTTPS because it takes both --tls-cert and --tls-key", 2);
+    throw new UserError("cannot serve HTTPS: both --tls-cert and --tls-key are required", 2);
   const interrupted = Promise.withResolvers<void>();
-  const forget = onSignals(() => interrupted.resolve());
+  const removeHandlers = onSignals(() => interrupted.resolve());
   try {
     const server = await ScoresServer.open({
       ...others,
       ...addr,
-      warn: say,
+      warn: printWarning,
       ...(tokenFile !== undefined && { token: readToken(tokenFile) }),
       ...(keyFile !== undefined && { keys: readKeys(keyFile) }),
       ...(tlsCert !== undefined && {
         tls: { cert: readText(tlsCert, "certificate"), key: readText(tlsKey!, "key") },
       }),
     });
-    warn(flags);
+    warnIfExposed(flags);
     process.stdout.write(`${server.mesh.id} is at ${server.url}\n`);
     await interrupted.promise.finally(() => server.close());
   } finally {
-    forget();
+    removeHandlers();
   }
 }
 
-/** One line when others than this machine's processes can do what they like. */
-function warn({ addr: { host, port }, tokenFile, keyFile }: Flags): void {
+/** Warns if the node listens on a non-loopback address without a token or cluster key. */
+function warnIfExposed({ addr: { host, port }, tokenFile, keyFile }: Flags): void {
   const isOpen = { scores: tokenFile === undefined, gossip: keyFile === undefined };
   if (/^(localhost|127\..*|::1)$/.test(host) || !(isOpen.scores || isOpen.gossip)) return;
-  const what = isOpen.scores ? "change scores: set --token-file" : "gossip: set --key-file";
+  const risk = isOpen.scores ? "change scores: set --token-file" : "gossip: set --key-file";
   const more = isOpen.scores && isOpen.gossip ? " and --key-file" : "";
-  say(`whoever reaches ${host}:${port} can ${what}${more}`);
+  printWarning(`any client that can reach ${host}:${port} can ${risk}${more}`);
 }
 
-function say(line: string): void {
+function printWarning(line: string): void {
   process.stderr.write(`hearsay: ${line}\n`);
 }
 
-function readText(path: string, what: string): string {
-  return readInput(path, what).toString("utf8");
+function readText(path: string, description: string): string {
+  return readInput(path, description).toString("utf8");
 }
 
 function readToken(path: string): string {
   const token = readText(path, "token file").trim();
   if (token !== "") return token;
-  throw new UserError(`cannot use the token file ${path}: it is empty`, 2);
+  throw new UserError(`cannot use token file ${path}: file is empty`, 2);
 }
 
-function advertised(text: string): string {
+function validateAddress(text: string): string {
   address(text);
   return text;
 }
 
-function addresses(text: string): readonly string[] {
+function parseAddresses(text: string): readonly string[] {
   return text
     .split(",")
     .map((each) => each.trim())
     .filter((each) => each !== "")
-    .map(advertised);
+    .map(validateAddress);
 }

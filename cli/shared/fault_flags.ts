@@ -1,5 +1,5 @@
 /**
- * `hearsay faults RUN set`: fault rules from flags and from a plan file.
+ * Builds fault rules from command-line flags and plan files.
  *
  * @module
  */
@@ -14,7 +14,7 @@ import { networkRules } from "../../robots/faults/network_rules.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
 import { checkPlan } from "../../coordinator/run/nemesis/change_faults.ts";
 import { readInput } from "./read_input.ts";
-import { rate, wholeNumber } from "./values.ts";
+import { rate, integerInRange } from "./values.ts";
 
 export interface FaultFlags {
   readonly loss?: number;
@@ -27,24 +27,31 @@ export interface FaultFlags {
   readonly saturate?: number;
 }
 
-/** Gossip periods that a reordered message is held back at most: then newer ones overtake it. */
+/**
+ * Maximum delay of a reordered message, in gossip intervals. Long enough for newer messages to
+ * overtake it.
+ */
 const REORDER_PERIODS = 2;
 
 export function faultOptions(): Option[] {
-  const copies = wholeNumber(2, DUPLICATE_COPIES_MAX + 1);
+  const copies = integerInRange(2, DUPLICATE_COPIES_MAX + 1);
   return [
-    option("--loss <rate>", "share of messages that get lost"),
-    option("--duplicate <rate>", "share of messages that arrive several times"),
-    option("--duplicate-count <n>", "how often a duplicated message arrives (default: 2)", copies),
+    option("--loss <rate>", "fraction of messages to drop"),
+    option("--duplicate <rate>", "fraction of messages to duplicate"),
+    option(
+      "--duplicate-count <n>",
+      "total deliveries of a duplicated message (default: 2)",
+      copies,
+    ),
     option(
       "--delay-ms <n>",
       "delay messages by n to 2n milliseconds",
-      wholeNumber(0, DELAY_MS_MAX),
+      integerInRange(0, DELAY_MS_MAX),
     ),
-    option("--corrupt <rate>", "share of messages in which a byte changes"),
-    option("--truncate <rate>", "share of messages that lose their end"),
-    option("--reorder <rate>", "share of messages that others overtake"),
-    option("--saturate <rate>", "share of messages refused as if the inbox were full"),
+    option("--corrupt <rate>", "fraction of messages to corrupt by changing one byte"),
+    option("--truncate <rate>", "fraction of messages to truncate"),
+    option("--reorder <rate>", "fraction of messages to reorder"),
+    option("--saturate <rate>", "fraction of messages to reject as if the inbox were full"),
   ];
 }
 
@@ -52,7 +59,7 @@ function option(flags: string, text: string, parse: (value: string) => number = 
   return new Option(flags, text).argParser(parse);
 }
 
-/** Names of the flags that were given, as they are typed. */
+/** Lists the fault flags that were passed, such as `--loss`. */
 export function givenFlags(flags: FaultFlags): string[] {
   return faultOptions()
     .filter((each) => each.attributeName() in flags)
@@ -60,9 +67,9 @@ export function givenFlags(flags: FaultFlags): string[] {
 }
 
 /**
- * The rules that flags ask for.
+ * Converts fault flags to rules.
  *
- * @throws UserError (2) when a flag lacks the one that it refines.
+ * @throws UserError (exit 2) if `--duplicate-count` is used without `--duplicate`.
  */
 export function rulesOf(flags: FaultFlags, gossipMs: number): Rule[] {
   const { loss = 0, duplicate = 0, duplicateCount = 2, delayMs = 0 } = flags;
@@ -80,9 +87,9 @@ export function rulesOf(flags: FaultFlags, gossipMs: number): Rule[] {
 }
 
 /**
- * The rules of the flags, then those of the plan file.
+ * Builds a plan with the rules from the flags, followed by the rules from the plan file.
  *
- * @throws UserError (2) for flags or a file that cannot be used.
+ * @throws UserError (exit 2) if the flags or the file are invalid.
  */
 export async function plannedFaults(
   flags: FaultFlags & { readonly faults?: string; readonly gossipMs: number },
@@ -94,10 +101,10 @@ export async function plannedFaults(
 }
 
 /**
- * Reads a plan file.
+ * Reads a fault plan.
  *
- * @param path Or the plan itself, as commands that repeat a test have it.
- * @throws UserError (2) when it cannot be read or is no plan.
+ * @param path A file path, or inline JSON as used in commands that reproduce a test.
+ * @throws UserError (exit 2) if the plan is unreadable or invalid.
  */
 export async function readPlan(path: string): Promise<FaultPlan> {
   const isPlan = path.startsWith("{");
@@ -106,7 +113,7 @@ export async function readPlan(path: string): Promise<FaultPlan> {
   try {
     content = JSON.parse(text);
   } catch (error) {
-    const reason = `it is not JSON: ${(error as SyntaxError).message}`;
+    const reason = `invalid JSON: ${(error as SyntaxError).message}`;
     throw new UserError(`cannot use the fault plan ${path}: ${reason}`, 2);
   }
   return checkPlan(content, `cannot use the fault plan ${path}`);

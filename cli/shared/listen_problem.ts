@@ -1,17 +1,21 @@
 /**
- * Why a node of a mesh cannot listen, for people.
+ * Converts a mesh node's listen errors to user-facing messages.
  *
  * @module
  */
 import { UserError } from "../../robots/platform/user_error.ts";
+import { KeyRequiredError } from "../../robots/transport/datagrams/datagram_transport.ts";
 
-/** @param place Where it was to listen. */
-export function listenProblem(error: unknown, place: string): unknown {
+/** Wraps a known listen error in a `UserError`. Other errors are returned unchanged. */
+export function listenProblem(error: unknown, address: string): unknown {
   const { code, message } = error as NodeJS.ErrnoException;
   if (error instanceof RangeError) return new UserError(message, 2);
-  if (message.includes("insecure"))
-    return new UserError(`cannot listen at ${place} without --key-file: others can reach it`, 2);
-  if (code === undefined) return error;
-  const why = code === "EADDRINUSE" ? "something else does" : message;
-  return new UserError(`cannot listen at ${place}: ${why}`);
+  if (error instanceof KeyRequiredError)
+    return new UserError(
+      `cannot listen on ${address} without --key-file: the address is reachable from other machines`,
+      2,
+    );
+  if (error instanceof UserError || code === undefined) return error;
+  const reason = code === "EADDRINUSE" ? "address already in use" : message;
+  return new UserError(`cannot listen on ${address}: ${reason}`);
 }

@@ -1,5 +1,5 @@
 /**
- * Files that are named on the command line.
+ * Reads input files passed on the command line.
  *
  * @module
  */
@@ -11,33 +11,36 @@ import {
 import { UserError } from "../../robots/platform/user_error.ts";
 
 const REASONS: Record<string, string> = {
-  ENOENT: "there is no such file",
+  ENOENT: "no such file",
   EACCES: "permission denied",
-  EISDIR: "it is a folder",
+  EISDIR: "is a directory",
 };
 
 /**
  * Reads a file.
  *
- * @param what What it is to be, such as `secret`.
- * @throws UserError (2) when it cannot be read.
+ * @param description Names the file in error messages, such as `secret`.
+ * @throws UserError (exit 2) if the file cannot be read.
  */
-export function readInput(path: string, what: string): Buffer {
+export function readInput(path: string, description: string): Buffer {
   if (path === "") {
-    throw new UserError(`cannot read the ${what} because its file must have a name: got ""`, 2);
+    throw new UserError(`cannot read the ${description}: the file name is empty`, 2);
   }
   try {
     return readFileSync(path);
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
-    throw new UserError(`cannot read the ${what} ${path}: ${REASONS[code ?? ""] ?? message}`, 2);
+    throw new UserError(
+      `cannot read the ${description} ${path}: ${REASONS[code ?? ""] ?? message}`,
+      2,
+    );
   }
 }
 
 /**
  * Reads a replay file.
  *
- * @throws UserError (2) when it cannot be read or is none of this kind.
+ * @throws UserError (exit 2) if it is unreadable or does not match `format`.
  */
 export function readReplay<T>(path: string, format: ReplayFormat<T>): T {
   const parsed = parseReplay(readInput(path, "replay file").toString("utf8"), format);

@@ -1,5 +1,5 @@
 /**
- * `hearsay serve`: the tests of a store in the browser.
+ * `hearsay serve`: serves stored test results over HTTP.
  *
  * @module
  */
@@ -7,7 +7,7 @@ import { Command, InvalidArgumentError, Option } from "commander";
 import type { PageServer } from "../../coordinator/ui/web/http_server.ts";
 import { serveStore } from "../../coordinator/workbench/page/store_server.ts";
 import { onSignals } from "./signals.ts";
-import { PORT_MAX, wholeNumber } from "./values.ts";
+import { PORT_MAX, integerInRange } from "./values.ts";
 
 interface Flags {
   readonly store: string;
@@ -17,9 +17,9 @@ interface Flags {
 
 export function serveCommand(): Command {
   return new Command("serve")
-    .description("Show the tests of a store in the browser, until Ctrl-C.")
+    .description("Serve stored test results over HTTP until Ctrl-C.")
     .addOption(
-      new Option("--store <folder>", "where hearsay test put its results").default("store"),
+      new Option("--store <directory>", "results directory of hearsay test").default("store"),
     )
     .addOption(portOption())
     .addOption(addressOption())
@@ -31,39 +31,39 @@ Examples:
   hearsay serve --store results --port 9000
   hearsay serve --host 0.0.0.0
 
-Everybody who reaches the address can read the store; nobody can change it.`,
+The server is read-only and has no authentication.`,
     )
     .action((flags: Flags) => serveUntilSignal(flags.store, flags));
 }
 
 export const portOption = (): Option =>
-  new Option("-p, --port <n>", "port to listen on; 0: any that is free")
-    .argParser(wholeNumber(0, PORT_MAX))
+  new Option("-p, --port <n>", "port to listen on; 0 picks a free port")
+    .argParser(integerInRange(0, PORT_MAX))
     .default(8080);
 
 export const addressOption = (): Option =>
   new Option("-b, --host <name>", "address to listen on").argParser(address).default("127.0.0.1");
 
-/** Shows a store of tests until Ctrl-C. */
+/** Serves the test results in `store` until Ctrl-C. */
 export async function serveUntilSignal(
   store: string,
   { port, host }: Pick<Flags, "port" | "host">,
 ): Promise<void> {
-  await untilSignal(await serveStore(store, port, host), `${store} is shown`);
+  await untilSignal(await serveStore(store, port, host), `Serving ${store}`);
 }
 
-/** Says where `what` is, and closes the server at Ctrl-C. */
-export async function untilSignal(server: PageServer, what: string): Promise<void> {
+/** Prints `label` and the server's URL, then closes the server on Ctrl-C. */
+export async function untilSignal(server: PageServer, label: string): Promise<void> {
   const interrupted = Promise.withResolvers<void>();
-  const forget = onSignals(() => interrupted.resolve());
-  process.stdout.write(`${what} at ${server.url} until Ctrl-C\n`);
+  const removeHandlers = onSignals(() => interrupted.resolve());
+  process.stdout.write(`${label} at ${server.url} until Ctrl-C\n`);
   await interrupted.promise;
   await server.close();
-  forget();
+  removeHandlers();
 }
 
-/** Node takes an empty address for all addresses. */
+/** Rejects an empty address, which Node would treat as all interfaces. */
 function address(text: string): string {
   if (text.trim() !== "") return text;
-  throw new InvalidArgumentError("It must be a name or an address.");
+  throw new InvalidArgumentError("Expected a host name or IP address.");
 }

@@ -6,31 +6,31 @@
 import { hostname } from "node:os";
 import { type Command, Option } from "commander";
 import { type Exchange, EXCHANGES } from "../../robots/engine/robot.ts";
-import { cacheDirectory } from "../../robots/platform/cache_folder.ts";
+import { cacheDirectory } from "../../robots/platform/paths.ts";
 import { LOG_LEVELS } from "../../robots/platform/logger.ts";
 import { shellQuote } from "../../coordinator/ui/terminal/printable.ts";
 import { type FoundRedis, findRedis, LOCAL_URL } from "../../coordinator/run/redis_server/find.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
-import { recordedRun } from "../../coordinator/run/output_folder.ts";
+import { recordedRun } from "../../coordinator/run/run_directory.ts";
 import { hostName } from "./values.ts";
 
 export const redisOption = (): Option =>
-  new Option("--redis <url>", "Redis to use: redis://[user:password@]host[:port]").env(
+  new Option("--redis <url>", "Redis URL: redis://[user:password@]host[:port]").env(
     "HEARSAY_REDIS",
   );
 
 export const dirOption = (): Option =>
-  new Option("--dir <folder>", "folder for results").default("runs").env("HEARSAY_DIR");
+  new Option("--dir <directory>", "results directory").default("runs").env("HEARSAY_DIR");
 
 export const hostNameOption = (): Option =>
-  new Option("--host-name <name>", "this machine's name, as others see it")
+  new Option("--host-name <name>", "host name reported to other processes")
     .argParser(hostName)
     .default(hostname())
     .env("HEARSAY_HOST_NAME");
 
 export const logLevelOption = (): Option =>
-  new Option("--log-level <level>", "how much is logged to stderr")
+  new Option("--log-level <level>", "minimum level logged to stderr")
     .choices([...LOG_LEVELS])
     .default("info")
     .env("HEARSAY_LOG_LEVEL");
@@ -39,69 +39,70 @@ export function choiceOption(
   flags: string,
   text: string,
   choices: readonly string[],
-  usual: string,
+  defaultValue: string,
 ): Option {
-  return new Option(flags, text).choices([...choices]).default(usual);
+  return new Option(flags, text).choices([...choices]).default(defaultValue);
 }
 
-export const exchangeOption = (usual: Exchange): Option =>
-  choiceOption("--exchange <mode>", "who learns in an exchange", EXCHANGES, usual);
+export const exchangeOption = (defaultValue: Exchange): Option =>
+  choiceOption("--exchange <mode>", "direction of each gossip exchange", EXCHANGES, defaultValue);
 
 export const jsonOption = (): Option => new Option("--json", "print one JSON object on stdout");
 
 /**
- * Whether a switch is set in the environment: `1` or `true`; not set, empty, `0` or `false` are not.
+ * Reads a boolean environment variable: `1` and `true` are true; unset, empty, `0` and `false` are
+ * false.
  *
- * @throws UserError (exit 2) for anything else.
+ * @throws UserError (exit 2) for any other value.
  */
-export function switchFromEnvironment(name: string): boolean {
+export function booleanFromEnv(name: string): boolean {
   const value = process.env[name] ?? "";
   if (["1", "true"].includes(value)) return true;
   if (["", "0", "false"].includes(value)) return false;
-  throw new UserError(
-    `cannot use ${name} because it must be 1, true, 0 or false: got "${value}"`,
-    2,
-  );
+  throw new UserError(`${name} must be 1, true, 0 or false, got "${value}"`, 2);
 }
 
 /**
- * The Redis of a run that is there: the one named, else the one that the run left word of.
+ * Finds the Redis of an existing run: the configured URL, or else the one recorded in the run's
+ * results directory.
  *
- * @throws UserError when it does not answer.
+ * @throws UserError if Redis is unreachable.
  */
 export async function redisOfRun(
   run: RunName,
   options: { redis?: string | undefined; dir: string },
 ): Promise<FoundRedis> {
-  const named = options.redis ?? process.env["REDIS_URL"];
-  const recorded = named === undefined ? await recordedRun(options.dir, run) : undefined;
+  const configuredUrl = options.redis ?? process.env["REDIS_URL"];
+  const recorded = configuredUrl === undefined ? await recordedRun(options.dir, run) : undefined;
   try {
-    return await findRedisWith(named ?? recorded?.redis ?? LOCAL_URL, () => {});
+    return await findRedisWith(configuredUrl ?? recorded?.redis ?? LOCAL_URL, () => {});
   } catch (error) {
-    if (named === undefined && recorded === undefined) {
+    if (configuredUrl === undefined && recorded === undefined) {
       throw new UserError(
-        `there is no run ${run} in ${options.dir}; to look elsewhere, give --dir or --redis (${(error as Error).message})`,
+        `run ${run} not found in ${options.dir}; pass --dir or --redis to look elsewhere (${(error as Error).message})`,
       );
     }
     if (recorded?.hasEnded !== true) throw error;
-    // Mostly a Redis that the run had started for itself.
+    // Usually the run used a private Redis, which exited with it.
     const results = `its results are in ${recorded.directory}`;
-    throw new UserError(`run ${run} has ended and its Redis does not answer any more: ${results}`);
+    throw new UserError(`run ${run} has ended and its Redis is no longer reachable: ${results}`);
   }
 }
 
-/** Finds or starts a Redis; `log` receives a line for each slow step. */
+/** Finds or starts Redis. `log` receives a progress message before each slow step. */
 export function findRedisWith(
   url: string | undefined,
   log: (line: string) => void,
+  allowDownload = false,
 ): Promise<FoundRedis> {
-  return findRedis({ url, env: process.env, cacheDir: cacheDirectory(), log });
+  return findRedis({ url, env: process.env, cacheDir: cacheDirectory(), log, allowDownload });
 }
 
 /**
- * The command line of `command`: the options that were given, also by variables, some with another value.
+ * Reconstructs the command line of `command` from the options set by flags or environment
+ * variables.
  *
- * @param changed Values by an option's name, such as `seeds`; `undefined` leaves it out.
+ * @param changed Overrides by option name, such as `seeds`. `undefined` omits the option.
  */
 export function commandLine(
   command: Command,
@@ -114,7 +115,7 @@ export function commandLine(
     const value =
       name in changed ? changed[name] : given ? command.getOptionValue(name) : undefined;
     if (value === undefined) continue;
-    // What takes no value is there or not; `--no-…` is the same option turned round.
+    // Boolean flags take no value. `--no-…` sets the same attribute to false.
     if (!option.required && !option.optional) {
       if (value === !option.negate) words.push(option.long!);
     } else {

@@ -1,30 +1,33 @@
 /**
- * What ends a command early: signals, and a closed pipe.
+ * Handles termination signals and a closed stdout pipe.
  *
  * @module
  */
 import { constants } from "node:os";
 
-/** One Ctrl-C may arrive twice: from the terminal and from npm. No person presses it this quickly. */
-const SAME_MS = 500;
+/**
+ * One Ctrl-C may arrive twice, from the terminal and from npm. Signals within this window count as
+ * one.
+ */
+const DEBOUNCE_MS = 500;
 
 /** The workbench replaces `process.exit` while nodes run. */
 const exit = process.exit.bind(process);
 
 /**
- * Calls `interrupt` at the first signal to end; a second one, a while later, ends the process at
- * once. Returns how to take that back.
+ * Calls `interrupt` on the first termination signal, and exits immediately on a later one. Returns
+ * a function that removes the handlers.
  */
 export function onSignals(interrupt: (signal: string) => void): () => void {
   const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
   let firstMs: number | undefined;
   const listener = (signal: NodeJS.Signals): void => {
-    // The workbench replaces `performance`, but not this.
+    // The workbench replaces `performance`, but not `process.uptime`.
     const nowMs = process.uptime() * 1000;
     if (firstMs === undefined) {
       firstMs = nowMs;
       interrupt(signal);
-    } else if (nowMs - firstMs > SAME_MS) {
+    } else if (nowMs - firstMs > DEBOUNCE_MS) {
       exit(1);
     }
   };
@@ -34,15 +37,15 @@ export function onSignals(interrupt: (signal: string) => void): () => void {
   };
 }
 
-/** Long work that the first Ctrl-C ends in an orderly way. */
+/** Turns the first Ctrl-C into an `AbortSignal`, so that long-running work can stop gracefully. */
 export class Interruption {
   readonly #abort = new AbortController();
-  readonly #forget: () => void;
-  #by: NodeJS.Signals | undefined;
+  readonly #removeHandlers: () => void;
+  #received: NodeJS.Signals | undefined;
 
   constructor() {
-    this.#forget = onSignals((signal) => {
-      this.#by = signal as NodeJS.Signals;
+    this.#removeHandlers = onSignals((signal) => {
+      this.#received = signal as NodeJS.Signals;
       this.#abort.abort();
     });
   }
@@ -51,21 +54,21 @@ export class Interruption {
     return this.#abort.signal;
   }
 
-  /** As shells have it, 128 and the number of the signal; undefined when there was none. */
+  /** 128 plus the signal number, by shell convention, or `undefined` if no signal was received. */
   get exitCode(): number | undefined {
-    return this.#by === undefined ? undefined : 128 + constants.signals[this.#by];
+    return this.#received === undefined ? undefined : 128 + constants.signals[this.#received];
   }
 
-  forget(): void {
-    this.#forget();
+  dispose(): void {
+    this.#removeHandlers();
   }
 }
 
-/** Exits quietly when the reader of stdout is gone, as in `hearsay inspect demo | head`. Idempotent. */
-export function endOnClosedPipe(): void {
-  process.stdout.off("error", end).on("error", end);
+/** Exits quietly when stdout is closed, as in `hearsay inspect demo | head`. Idempotent. */
+export function exitOnClosedPipe(): void {
+  process.stdout.off("error", onStdoutError).on("error", onStdoutError);
 }
 
-function end({ code }: NodeJS.ErrnoException): void {
+function onStdoutError({ code }: NodeJS.ErrnoException): void {
   process.exit(code === "EPIPE" ? 0 : 1);
 }

@@ -1,5 +1,5 @@
 /**
- * Parsers for option values: each refuses what it cannot use in one clear line.
+ * Parsers for option values. Each rejects invalid input with a one-line message.
  *
  * @module
  */
@@ -9,38 +9,38 @@ import { isRunName, type RunName } from "../../robots/redis/keys.ts";
 
 const DECIMAL = /^[+-]?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i;
 
-export function wholeNumber(min: number, max: number): (text: string) => number {
+export function integerInRange(min: number, max: number): (text: string) => number {
   return (text) => {
     const value = /^[+-]?\d+$/.test(text.trim()) ? Number(text) : Number.NaN;
     if (value >= min && value <= max) return value;
-    throw new InvalidArgumentError(`It must be a whole number from ${min} to ${max}.`);
+    throw new InvalidArgumentError(`Expected an integer from ${min} to ${max}.`);
   };
 }
 
-export function amount(min: number, max: number): (text: string) => number {
+export function numberInRange(min: number, max: number): (text: string) => number {
   return (text) => {
     const value = DECIMAL.test(text.trim()) ? Number(text) : Number.NaN;
     if (value >= min && value <= max) return value;
-    throw new InvalidArgumentError(`It must be a number from ${min} to ${max}.`);
+    throw new InvalidArgumentError(`Expected a number from ${min} to ${max}.`);
   };
 }
 
-/** A share from 0 to 1. */
-export const rate = amount(0, 1);
+/** Parses a fraction from 0 to 1. */
+export const rate = numberInRange(0, 1);
 
 export const PORT_MAX = 65_535;
 
 export interface Address {
-  /** Without brackets; empty: all addresses of this machine. */
+  /** Host without IPv6 brackets. Empty means all interfaces. */
   readonly host: string;
   readonly port: number;
 }
 
-/** `localhost:8081`, `[::1]:8081` or `:8081`. */
+/** Parses an address such as `localhost:8081`, `[::1]:8081` or `:8081`. */
 export function address(text: string): Address {
   const [, host = "", port = ""] = /^\[?(.*?)\]?:(\d{1,5})$/.exec(text) ?? [];
   if (port !== "" && Number(port) <= PORT_MAX) return { host, port: Number(port) };
-  throw new InvalidArgumentError("It must be host:port.");
+  throw new InvalidArgumentError("Expected host:port.");
 }
 
 export function runName(text: string): RunName {
@@ -50,11 +50,11 @@ export function runName(text: string): RunName {
   );
 }
 
-/** Names this machine in `<host name>/<process id>` and in logs. */
+/** Parses a host name, which appears in logs and in `<host name>/<process id>`. */
 export function hostName(text: string): string {
   if (/^[^/\p{Cc}]{1,255}$/u.test(text)) return text;
   throw new InvalidArgumentError(
-    'A host name must be 1 to 255 characters without "/" and control characters.',
+    'A host name must be 1 to 255 characters, without "/" or control characters.',
   );
 }
 

@@ -1,5 +1,5 @@
 /**
- * `hearsay sim`: the same robots in virtual time, with every fault, once or a million times.
+ * `hearsay sim`: deterministic simulation with fault injection, for one seed or a range.
  *
  * @module
  */
@@ -23,86 +23,91 @@ import { replayFailure, traceRun } from "./replay.ts";
 import { checkSimulation, type SimFlags, type SimEnvironment } from "./request.ts";
 import { writeSimulationPage } from "./page.ts";
 import { runSimulation } from "./run.ts";
-import { systemAt } from "./system.ts";
+import { resolveSystem } from "./system.ts";
 import { simulateRounds } from "./vector.ts";
-import { wholeNumber } from "../shared/values.ts";
+import { integerInRange } from "../shared/values.ts";
 
 const JOBS_MAX = 1024;
 
 export function simCommand(environment: SimEnvironment = {}): Command {
   const { robots, words, seed, exchange, fanout, gossipMs, quietMs } = DEFAULT_SCENARIO;
-  const count = wholeNumber(1, ROBOTS_MAX);
-  const time = wholeNumber(1, VIRTUAL_MS_MAX);
+  const count = integerInRange(1, ROBOTS_MAX);
+  const time = integerInRange(1, VIRTUAL_MS_MAX);
   const command = new Command("sim")
-    .description("Simulate runs in virtual time, check everything, shrink and replay failures.")
+    .description("Simulate runs in virtual time, check invariants, and shrink and replay failures.")
     .option(
       "--system <name>",
-      "secret, mesh, scores, chat, or the file of a system of your own",
+      "secret, mesh, scores, chat, or the path to a custom system",
       "secret",
     )
-    .option("--robots <n>", "robots", count, robots)
-    .option("--words <n>", "words of the secret", wholeNumber(1, WORDS_MAX), words)
-    .option("--copies <n>", "robots that each word is dealt to (default: 2)", count)
-    .addOption(
-      new Option("--seed <text>", "decides everything that is drawn")
-        .default(seed)
-        .conflicts("seeds"),
+    .option("--robots <n>", "number of robots", count, robots)
+    .option("--words <n>", "number of words in the secret", integerInRange(1, WORDS_MAX), words)
+    .option("--copies <n>", "number of robots that start with each word (default: 2)", count)
+    .addOption(new Option("--seed <text>", "random seed").default(seed).conflicts("seeds"))
+    .option("--seeds <range>", "run every seed in a range, such as 1..60000", seedRange)
+    .option(
+      "--jobs <n>",
+      "worker threads (default: number of CPU cores)",
+      integerInRange(1, JOBS_MAX),
     )
-    .option("--seeds <range>", "a run for each seed of a range, such as 1..60000", seedRange)
-    .option("--jobs <n>", "threads (default: as many as there are cores)", wholeNumber(1, JOBS_MAX))
     .addOption(exchangeOption(exchange))
     .addOption(
-      new Option("--strategy <name>", "how robots find what others lack (default: they list words)")
+      new Option("--strategy <name>", "reconciliation strategy (default: exchange bitsets)")
         .choices(WORD_STRATEGIES)
         .conflicts(["exchange", "model"]),
     )
-    .option(
-      "--fanout <n>",
-      "peers that a robot gossips with at a tick",
-      wholeNumber(1, 100),
-      fanout,
-    )
-    .option("--gossip-ms <n>", "period between gossip ticks", wholeNumber(1, 60_000), gossipMs)
+    .option("--fanout <n>", "peers contacted per gossip tick", integerInRange(1, 100), fanout)
+    .option("--gossip-ms <n>", "gossip interval", integerInRange(1, 60_000), gossipMs)
     .option(
       "--quiet-ms <n>",
-      "how long a robot must learn nothing to be done",
-      wholeNumber(0, VIRTUAL_MS_MAX),
+      "time without new words before a robot reports done",
+      integerInRange(0, VIRTUAL_MS_MAX),
       quietMs,
     )
     .addOption(
-      new Option("--faults <file>", "fault plan (JSON), after the rules of the flags").conflicts(
-        "swarm",
-      ),
+      new Option(
+        "--faults <file>",
+        "fault plan (JSON), appended to the rules from fault flags",
+      ).conflicts("swarm"),
     )
-    .option("--swarm", "draw the faults, and how robots are set, from each seed");
+    .option("--swarm", "generate random faults and settings from each seed");
   for (const option of faultOptions()) command.addOption(option);
   return command
-    .option("--fault-ms <n>", "when faults end (default: the plan's end, or 10 periods)", time)
-    .addOption(
-      choiceOption("--model <name>", "vector: synchronous rounds", ["engine", "vector"], "engine"),
+    .option(
+      "--fault-ms <n>",
+      "time at which faults end (default: end of the plan, or 10 gossip periods)",
+      time,
     )
-    .option("--replay <file>", "show a failure again, step by step")
-    .option("--no-shrink", "write the first failing run as it is")
-    .option("--out <file>", "where it is written (default: runs/sim-<seed>.json)")
-    .option("--trace", "print every step of the one run")
-    .option("--report <file>", "write the one run as a page for a browser")
+    .addOption(
+      choiceOption(
+        "--model <name>",
+        "simulation model; vector runs synchronous rounds",
+        ["engine", "vector"],
+        "engine",
+      ),
+    )
+    .option("--replay <file>", "replay a saved failure step by step")
+    .option("--no-shrink", "save the first failure without shrinking it")
+    .option("--out <file>", "replay file to write (default: runs/sim-<seed>.json)")
+    .option("--trace", "print every step of a single run")
+    .option("--report <file>", "write an HTML report of a single run")
     .addOption(jsonOption())
     .addHelpText(
       "after",
       `
 Examples:
-  hearsay sim                                        one run, nothing goes wrong
-  hearsay sim --robots 100 --loss 0.3 --seed 7       the same seed gives the same run
-  hearsay sim --seeds 1..60000 --swarm               each seed draws its own faults
-  hearsay sim --faults plan.json --seeds 1..1000     a plan, as for hearsay run
-  hearsay sim --robots 5 --words 8 --trace           everything that happens, in words
-  hearsay sim --replay runs/sim-7.json               what went wrong, step by step
-  hearsay sim --loss 0.3 --report run.html           to play it in a browser
-  hearsay sim --system ./counter.ts --swarm          your own nodes (docs/systems.md)
+  hearsay sim                                        one run without faults
+  hearsay sim --robots 100 --loss 0.3 --seed 7       reproducible run with 30% loss
+  hearsay sim --seeds 1..60000 --swarm               random faults for each seed
+  hearsay sim --faults plan.json --seeds 1..1000     same plan format as hearsay run
+  hearsay sim --robots 5 --words 8 --trace           print every step
+  hearsay sim --replay runs/sim-7.json               replay a failure
+  hearsay sim --loss 0.3 --report run.html           write an interactive report
+  hearsay sim --system ./counter.ts --swarm          custom system (docs/systems.md)
   hearsay sim --robots 1000000 --model vector        synchronous rounds, loss only
 
-A run with a violation is shrunk to the smallest one that still fails, which is written to a file.
-Exit code: 0 good, 1 a violation, 2 wrong usage, 130 interrupted.`,
+The first failing run is shrunk to a minimal scenario and saved as a replay file.
+Exit codes: 0 success, 1 violation found, 2 usage error, 130 interrupted.`,
     )
     .action(async (flags: SimFlags) => {
       process.exitCode = await perform(command, flags, environment);
@@ -116,7 +121,7 @@ async function perform(
 ): Promise<number> {
   if (flags.replay !== undefined) return replayFailure(command, flags.replay, flags, environment);
   const simulation = await checkSimulation(command, flags, environment);
-  const { simulator = await systemAt(flags.system) } = environment;
+  const { simulator = await resolveSystem(flags.system) } = environment;
   if (flags.report !== undefined) {
     const line = commandLine(command, { report: undefined, trace: undefined, json: undefined });
     const run = await loadSimulator(simulator?.href);
@@ -131,6 +136,6 @@ function seedRange(text: string): SeedRange {
   const range = parseSeeds(text);
   if (range !== undefined) return range;
   throw new InvalidArgumentError(
-    `It must be a number or a range such as 1..60000, from 0 to ${SEED_MAX}.`,
+    `Expected an integer or a range such as 1..60000, from 0 to ${SEED_MAX}.`,
   );
 }

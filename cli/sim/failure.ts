@@ -1,5 +1,5 @@
 /**
- * What `hearsay sim` does with a run that failed: makes it small, and writes it down.
+ * Shrinks a failing run of `hearsay sim` and saves it as a replay file.
  *
  * @module
  */
@@ -15,85 +15,85 @@ import {
   SHRINK_ATTEMPTS_MAX,
   type ShrunkScenario,
 } from "../../coordinator/simulator/experiment/shrink.ts";
-import { answeredLater } from "../../coordinator/simulator/experiment/shrinking.ts";
+import { driveAsync } from "../../coordinator/simulator/experiment/shrinking.ts";
 import {
   SimThread,
   type SimThreadOptions,
-  ThreadDied,
+  WorkerExitError,
 } from "../../coordinator/simulator/experiment/sim_thread.ts";
-import { counted } from "../../robots/engine/format.ts";
+import { pluralize } from "../../robots/engine/format.ts";
 import type { ProgressView } from "../../coordinator/ui/terminal/progress.ts";
 import type { Scenario } from "../../coordinator/simulator/world/scenario.ts";
 import { SECRET } from "./request.ts";
-import { systemSeenFrom } from "./system.ts";
+import { relativeSystemPath } from "./system.ts";
 
 const SHRINK_MS_MAX = 60_000;
 
 export interface FailureOptions extends SimThreadOptions {
   readonly shrink: boolean;
-  /** @default a file in `runs`, named by the seed */
+  /** Path of the replay file. @default `runs/sim-<seed>.json` */
   readonly out?: string | undefined;
-  /** Ends the shrinking; the smallest failure so far is kept. */
+  /** Aborts shrinking; the smallest failure so far is saved. */
   readonly signal: AbortSignal;
   readonly progress: ProgressView;
 }
 
-/** A failure with a replay file. */
-export interface Settled extends Pick<ScenarioReplay, "scenario" | "violation" | "trace"> {
+/** A failure that was saved as a replay file. */
+export interface SavedFailure extends Pick<ScenarioReplay, "scenario" | "violation" | "trace"> {
   readonly path: string;
   readonly attempts: number;
 }
 
 /**
- * Writes the replay file of a scenario that fails, or of the smallest one found that fails so.
+ * Shrinks a failing scenario, if enabled, and writes its replay file.
  *
- * @throws UserError when the file cannot be written.
+ * @throws UserError if the file cannot be written.
  */
-export async function settleFailure(
+export async function saveFailure(
   failing: Scenario,
-  { shrink: isWanted, out, signal, progress, ...options }: FailureOptions,
-): Promise<Settled | undefined> {
-  const beganMs = performance.now();
-  const elapsedMs = (): number => performance.now() - beganMs;
+  { shrink: shouldShrink, out, signal, progress, ...options }: FailureOptions,
+): Promise<SavedFailure | undefined> {
+  const startMs = performance.now();
+  const elapsedMs = (): number => performance.now() - startMs;
   const thread = new SimThread(options);
   let best: ShrunkScenario | undefined;
   const search = shrink(failing, {
-    attemptsMax: isWanted ? SHRINK_ATTEMPTS_MAX : 0,
-    isLate: () => signal.aborted || elapsedMs() > SHRINK_MS_MAX,
+    attemptsMax: shouldShrink ? SHRINK_ATTEMPTS_MAX : 0,
+    shouldStop: () => signal.aborted || elapsedMs() > SHRINK_MS_MAX,
     onSmaller(smaller) {
       best = smaller;
-      const note = `shrunk to ${sizeOf(best.scenario)}`;
+      const note = `shrunk to ${describeSize(best.scenario)}`;
       const [done, total] = [best.attempts, SHRINK_ATTEMPTS_MAX];
       progress.show({ done, total, elapsedMs: elapsedMs(), noun: "attempt", note });
     },
   });
   try {
-    best = await answeredLater(search, async (scenario) => {
+    best = await driveAsync(search, async (scenario) => {
       const { outcome } = await thread.perform<"one">({ kind: "one", scenario });
       return outcome;
     });
   } catch (error) {
-    // One was too large: the smallest failure so far will do.
-    if (!(error instanceof ThreadDied)) throw error;
+    // If a candidate crashes the worker, keep the smallest failure so far.
+    if (!(error instanceof WorkerExitError)) throw error;
   } finally {
-    await thread.end();
+    await thread.terminate();
   }
   if (best === undefined) return undefined;
   const path = out ?? join("runs", `sim-${fileName(failing.seed)}.json`);
-  const system = systemSeenFrom(dirname(path), failing.system);
+  const system = relativeSystemPath(dirname(path), failing.system);
   const { scenario, violation, trace } = best;
   const replay = { scenario: { ...scenario, system }, violation, trace };
   await writeReplay(path, replayText(SCENARIO_REPLAY, replay));
   return { ...best, path };
 }
 
-export function sizeOf({ system, robots, words, plan, skippedTicks = [] }: Scenario): string {
+export function describeSize({ system, robots, words, plan, skippedTicks = [] }: Scenario): string {
   const parts = [
-    counted(robots, "robot"),
-    ...(system === SECRET ? [counted(words, "word")] : []),
-    counted(plan.rules.length, "rule"),
+    pluralize(robots, "robot"),
+    ...(system === SECRET ? [pluralize(words, "word")] : []),
+    pluralize(plan.rules.length, "rule"),
   ];
-  if (skippedTicks.length > 0) parts.push(`without ${counted(skippedTicks.length, "tick")}`);
+  if (skippedTicks.length > 0) parts.push(`${pluralize(skippedTicks.length, "tick")} skipped`);
   return parts.join(", ");
 }
 

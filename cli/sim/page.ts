@@ -1,9 +1,9 @@
 /**
- * `hearsay sim --report FILE`: one simulated run as a page.
+ * `hearsay sim --report FILE`: HTML report of a single simulated run.
  *
  * @module
  */
-import { grouped } from "../../robots/engine/format.ts";
+import { formatThousands } from "../../robots/engine/format.ts";
 import { writeReplay } from "../../coordinator/simulator/experiment/replay_file.ts";
 import { factsOf } from "../../coordinator/ui/recording/run_facts.ts";
 import { RunRecording } from "../../coordinator/simulator/experiment/run_recording.ts";
@@ -12,14 +12,14 @@ import type { SimulationOutcome } from "../../coordinator/simulator/world/outcom
 import type { Scenario } from "../../coordinator/simulator/world/scenario.ts";
 import type { RunBlock } from "../../coordinator/ui/web/client/run.ts";
 import { type Report, reportPage } from "../../coordinator/ui/web/report_page.ts";
-import { sizeOf } from "./failure.ts";
+import { describeSize } from "./failure.ts";
 import { violationText } from "./report.ts";
 import { SECRET } from "./request.ts";
 
 /**
- * Simulates `scenario` and writes what happened to the file at `path`.
+ * Simulates `scenario` and writes the report to `path`.
  *
- * @throws UserError when it cannot be written.
+ * @throws UserError if the file cannot be written.
  */
 export async function writeSimulationPage(
   scenario: Scenario,
@@ -32,7 +32,7 @@ export async function writeSimulationPage(
   const outcome = trial(scenario, run, { recorder: recording.step });
   recording.end();
   const facts = factsOf(scenario, outcome.virtualMs);
-  const page = reportPage({ ...reportOf(scenario, outcome), command, facts, blocks });
+  const page = await reportPage({ ...reportOf(scenario, outcome), command, facts, blocks });
   await writeReplay(path, page, "report");
 }
 
@@ -42,23 +42,23 @@ function reportOf(
 ): Omit<Report, "command" | "facts" | "blocks"> {
   const { rounds, messages, payloads, generations, traceHash, violations } = outcome;
   const isSecret = scenario.system === SECRET;
-  const agreed = isSecret ? "Every robot knew every word" : "All robots agreed";
+  const agreed = isSecret ? "Every robot learned every word" : "All robots converged";
   const verdict =
     violations.length > 0
-      ? "Something happened that never must"
+      ? "An invariant was violated"
       : rounds === undefined
-        ? "Robots did not come to an agreement"
-        : `${agreed}, and no rule was broken`;
+        ? "The robots did not converge"
+        : `${agreed}, with no invariant violations`;
   return {
-    title: `seed ${scenario.seed}, ${sizeOf(scenario)}`,
+    title: `seed ${scenario.seed}, ${describeSize(scenario)}`,
     isGood: violations.length === 0,
     verdict,
     remarks: violations.map(violationText),
     figures: [
-      ["rounds after all faults", rounds === undefined ? "never" : grouped(rounds)],
-      ["messages", grouped(messages)],
-      ...(isSecret ? [["with words", grouped(payloads)] as const] : []),
-      ["lives", grouped(generations)],
+      ["rounds after faults ended", rounds === undefined ? "never" : formatThousands(rounds)],
+      ["messages", formatThousands(messages)],
+      ...(isSecret ? [["payload messages", formatThousands(payloads)] as const] : []),
+      ["process starts", formatThousands(generations)],
       ["trace", traceHash],
     ],
   };

@@ -1,5 +1,5 @@
 /**
- * One simulated run step by step: `hearsay sim --trace`, and `--replay` of a failure.
+ * Step-by-step output for `hearsay sim --trace` and `--replay`.
  *
  * @module
  */
@@ -18,31 +18,31 @@ import type { Scenario } from "../../coordinator/simulator/world/scenario.ts";
 import type { SimulationStep } from "../../coordinator/simulator/world/step.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
 import { VERSION } from "../../robots/platform/version.ts";
-import { endOnClosedPipe } from "../shared/signals.ts";
+import { exitOnClosedPipe } from "../shared/signals.ts";
 import { readReplay } from "../shared/read_input.ts";
-import { sizeOf } from "./failure.ts";
-import { systemAt } from "./system.ts";
+import { describeSize } from "./failure.ts";
+import { resolveSystem } from "./system.ts";
 import { shellQuote } from "../../coordinator/ui/terminal/printable.ts";
 import { writeSimulationPage } from "./page.ts";
 import { violationText } from "./report.ts";
 import {
   checkScenario,
-  givenOption,
+  findExplicitOption,
   type SimFlags,
   type SimEnvironment,
   type Simulation,
 } from "./request.ts";
 
-/** Options that go with --replay; the file decides everything else. */
+/** Options allowed with --replay. All other settings come from the file. */
 const WITH_REPLAY = new Set(["replay", "json", "report"]);
 
-/** Characters written at once: a trace may have many thousand lines. */
+/** Output buffer size. A trace may have many thousands of lines. */
 const CHUNK_CHARS = 1 << 16;
 
 /**
- * Shows a failure again; returns the exit code: 1 if it still fails.
+ * Replays a saved failure. Returns exit code 1 if the run still fails.
  *
- * @throws UserError (2) for a file that cannot be used, and for flags that the file decides.
+ * @throws UserError (exit code 2) if the file is invalid or an option conflicts with --replay.
  */
 export async function replayFailure(
   command: Command,
@@ -50,21 +50,24 @@ export async function replayFailure(
   { json = false, report }: SimFlags,
   environment: SimEnvironment,
 ): Promise<number> {
-  const stray = givenOption(command, (name) => !WITH_REPLAY.has(name));
-  if (stray !== undefined) {
-    throw new UserError(`cannot use ${stray} with --replay: the file decides everything`, 2);
+  const conflicting = findExplicitOption(command, (name) => !WITH_REPLAY.has(name));
+  if (conflicting !== undefined) {
+    throw new UserError(
+      `cannot use ${conflicting} with --replay: all settings come from the replay file`,
+      2,
+    );
   }
   const replay = readReplay(path, SCENARIO_REPLAY);
   checkScenario(replay.scenario, `the replay file ${path}`, environment);
   const print = new Printer(json);
-  if (!json) print.line(`seed ${replay.scenario.seed}: ${sizeOf(replay.scenario)}`);
-  const { simulator = await systemAt(replay.scenario.system, dirname(path)) } = environment;
+  if (!json) print.line(`seed ${replay.scenario.seed}: ${describeSize(replay.scenario)}`);
+  const { simulator = await resolveSystem(replay.scenario.system, dirname(path)) } = environment;
   const run = await loadSimulator(simulator?.href);
   if (report !== undefined) {
     const line = `hearsay sim --replay ${shellQuote(path)}`;
     await writeSimulationPage(replay.scenario, run, report, line);
   }
-  const outcome = show(replay.scenario, print, run);
+  const outcome = printRun(replay.scenario, print, run);
   if (json) print.line(JSON.stringify(verdictJson(replay, outcome)));
   else for (const line of verdict(replay, outcome)) print.line(line);
   print.flush();
@@ -77,7 +80,7 @@ export async function traceRun(
   simulator: URL | undefined,
 ): Promise<number> {
   const print = new Printer(json);
-  const outcome = show(scenarioOf(series, 0), print, await loadSimulator(simulator?.href));
+  const outcome = printRun(scenarioOf(series, 0), print, await loadSimulator(simulator?.href));
   const { traceHash, violations } = outcome;
   if (json) print.line(JSON.stringify({ kind: "end", traceHash, violations }));
   else {
@@ -88,19 +91,19 @@ export async function traceRun(
   return violations.length > 0 ? 1 : 0;
 }
 
-function show(scenario: Scenario, print: Printer, run: Simulate): SimulationOutcome {
+function printRun(scenario: Scenario, print: Printer, run: Simulate): SimulationOutcome {
   const recorder = (step: SimulationStep): void => print.step(step, scenario);
   return trial(scenario, run, { recorder });
 }
 
-/** Writes lines in large pieces. */
+/** Buffered line writer for stdout. */
 class Printer {
   readonly #json: boolean;
   #text = "";
 
   constructor(json: boolean) {
     this.#json = json;
-    endOnClosedPipe();
+    exitOnClosedPipe();
   }
 
   step(step: SimulationStep, { plan }: Scenario): void {
@@ -120,21 +123,21 @@ class Printer {
 
 function verdict(replay: ScenarioReplay, outcome: SimulationOutcome): string[] {
   const { trace, hearsay } = replay;
-  const found = same(replay, outcome);
-  const other =
+  const found = isReproduced(replay, outcome);
+  const cause =
     hearsay === VERSION
-      ? "the program has changed"
-      : `hearsay ${hearsay} wrote the file, this is ${VERSION}`;
+      ? "the code has changed"
+      : `recorded with hearsay ${hearsay}, replayed with ${VERSION}`;
   return [
     outcome.traceHash === trace
-      ? `the trace is as recorded: ${trace}`
-      : `the trace is another one: ${outcome.traceHash} instead of ${trace} (${other})`,
+      ? `trace matches the recording: ${trace}`
+      : `trace differs from the recording: ${outcome.traceHash} instead of ${trace} (${cause})`,
     found
-      ? `the violation came again: ${violationText(replay.violation)}`
-      : `the violation did not come again: ${violationText(replay.violation)}`,
+      ? `violation reproduced: ${violationText(replay.violation)}`
+      : `violation not reproduced: ${violationText(replay.violation)}`,
     ...outcome.violations
       .filter((each) => !found || each.checker !== replay.violation.checker)
-      .map((each) => `there is also: ${violationText(each)}`),
+      .map((each) => `other violation: ${violationText(each)}`),
   ];
 }
 
@@ -143,14 +146,19 @@ function verdictJson(replay: ScenarioReplay, outcome: SimulationOutcome): unknow
     kind: "end",
     traceHash: outcome.traceHash,
     sameTrace: outcome.traceHash === replay.trace,
-    sameViolation: same(replay, outcome),
+    sameViolation: isReproduced(replay, outcome),
     violations: outcome.violations,
   };
 }
 
-/** Whether the recorded violation is among those of `outcome`. */
-function same({ violation }: ScenarioReplay, { violations }: SimulationOutcome): boolean {
+/** Returns whether the replay reproduced the recorded violation. */
+function isReproduced(
+  { violation, trace }: ScenarioReplay,
+  { violations, traceHash }: SimulationOutcome,
+): boolean {
+  // An identical trace counts even if the message has been reworded since the recording.
   return violations.some(
-    ({ checker, what }) => checker === violation.checker && what === violation.what,
+    ({ checker, what }) =>
+      checker === violation.checker && (what === violation.what || traceHash === trace),
   );
 }

@@ -1,5 +1,5 @@
 /**
- * The results of simulated runs, as text and as JSON.
+ * Formats simulation results as text or JSON.
  *
  * @module
  */
@@ -13,8 +13,8 @@ import { scenarioOf } from "../../coordinator/simulator/experiment/series.ts";
 import type { SweepResult } from "../../coordinator/simulator/experiment/sweep.ts";
 import type { RuleCount, Tally } from "../../coordinator/simulator/experiment/tally.ts";
 import { seconds } from "../../coordinator/run/observe/footer.ts";
-import { counted, grouped } from "../../robots/engine/format.ts";
-import { type Settled, sizeOf } from "./failure.ts";
+import { pluralize, formatThousands } from "../../robots/engine/format.ts";
+import { type SavedFailure, describeSize } from "./failure.ts";
 import { SECRET, type Simulation } from "./request.ts";
 import { styled, table } from "../../coordinator/ui/terminal/table.ts";
 
@@ -23,28 +23,28 @@ const LABEL_COLUMNS = 12;
 export function printReport(
   simulation: Simulation,
   result: SweepResult,
-  failure: Settled | undefined,
+  failure: SavedFailure | undefined,
   json: boolean,
 ): void {
   const { stdout, stderr } = process;
   if (json) {
     stdout.write(`${JSON.stringify(reportJson(simulation, result, failure))}\n`);
-    for (const line of remarks(simulation, result.tally)) stderr.write(`hearsay: ${line}\n`);
+    for (const line of warnings(simulation, result.tally)) stderr.write(`hearsay: ${line}\n`);
     if (failure !== undefined) stderr.write(`${replayLine(failure)}\n`);
     return;
   }
   const lines = reportLines(simulation, result, failure, stdout);
   stdout.write(lines.map((line) => `${line}\n`).join(""));
-  for (const line of remarks(simulation, result.tally)) stderr.write(`hearsay: ${line}\n`);
+  for (const line of warnings(simulation, result.tally)) stderr.write(`hearsay: ${line}\n`);
 }
 
-export function reportJson(
+function reportJson(
   { series, seeds, seedsText }: Simulation,
   { tally, elapsedMs, died }: SweepResult,
-  failure: Settled | undefined,
+  failure: SavedFailure | undefined,
 ): unknown {
   const { base } = series;
-  // A large run takes minutes: a whole number would be 0.
+  // Keep the fraction: a large run takes minutes, so an integer rate would round to 0.
   const perSecond = (count: number): number =>
     Number(((count * 1000) / Math.max(1, elapsedMs)).toPrecision(6));
   return {
@@ -74,33 +74,34 @@ export function reportJson(
   };
 }
 
-export function reportLines(
+function reportLines(
   simulation: Simulation,
   { tally, elapsedMs }: SweepResult,
-  failure: Settled | undefined,
+  failure: SavedFailure | undefined,
   stream: NodeJS.WritableStream,
 ): string[] {
   const { series } = simulation;
   const isSecret = series.base.system === SECRET;
-  const agreed = isSecret ? "every robot knew every word" : "all robots agreed";
+  const goal = isSecret ? "every robot knew every word" : "all robots converged";
   const perSecond = (count: number, noun: string): string =>
-    `${grouped(Math.round((count * 1000) / Math.max(1, elapsedMs)))} ${noun}s/s`;
+    `${formatThousands(Math.round((count * 1000) / Math.max(1, elapsedMs)))} ${noun}s/s`;
   const speed = [
     ...(tally.runs > 1 ? [perSecond(tally.runs, "seed")] : []),
     perSecond(tally.events, "event"),
   ];
   return [
     ...field("simulated", [
-      `${whatRan(simulation, tally)} in ${seconds(elapsedMs)}: ${speed.join(", ")}`,
+      `${describeRuns(simulation, tally)} in ${seconds(elapsedMs)}: ${speed.join(", ")}`,
     ]),
-    ...field("rounds", [roundsText(tally, agreed)]),
+    ...field("rounds", [roundsText(tally, goal)]),
     ...field("messages", [
-      grouped(tally.messages) + (isSecret ? `, ${grouped(tally.payloads)} of them with words` : ""),
+      formatThousands(tally.messages) +
+        (isSecret ? `, ${formatThousands(tally.payloads)} of them with words` : ""),
     ]),
-    ...field("lives", [grouped(tally.generations)]),
+    ...field("starts", [formatThousands(tally.generations)]),
     ...(isSecret
       ? field("done", [
-          `${counted(tally.done, "time")}, ${grouped(tally.earlyDone)} of them too early: another robot still lacked a word`,
+          `${pluralize(tally.done, "time")}, ${formatThousands(tally.earlyDone)} of them early (another robot was still missing a word)`,
         ])
       : []),
     ...field("faults", faultLines(planOf(series), tally, stream)),
@@ -110,37 +111,37 @@ export function reportLines(
       ? []
       : [
           ...field("smallest", [
-            `${sizeOf(failure.scenario)}: ${violationText(failure.violation)}`,
+            `${describeSize(failure.scenario)}: ${violationText(failure.violation)}`,
           ]),
           replayLine(failure),
         ]),
   ];
 }
 
-/** The plan of all runs; `undefined` when each seed draws its own. */
+/** Returns the fault plan shared by all runs, or `undefined` if each seed generates its own. */
 function planOf(series: Simulation["series"]): FaultPlan | undefined {
   if (series.swarm === undefined) return series.base.plan;
   return series.seed === undefined ? undefined : scenarioOf(series, 0).plan;
 }
 
-function whatRan({ series, seeds, seedsText }: Simulation, { runs }: Tally): string {
+function describeRuns({ series, seeds, seedsText }: Simulation, { runs }: Tally): string {
   const { system, robots, words } = series.base;
   const total = countSeeds(seeds);
   const which =
     total === 1 && runs === 1
       ? `seed ${seedsText}`
-      : `${grouped(runs)} of ${counted(total, "seed")} (${seedsText})`;
-  const size = system === SECRET ? counted(words, "word") : `the system ${system}`;
-  return `${which}, ${counted(robots, "robot")}, ${size}`;
+      : `${formatThousands(runs)} of ${pluralize(total, "seed")} (${seedsText})`;
+  const size = system === SECRET ? pluralize(words, "word") : `system ${system}`;
+  return `${which}, ${pluralize(robots, "robot")}, ${size}`;
 }
 
-function roundsText({ rounds, unconverged, runs }: Tally, agreed: string): string {
+function roundsText({ rounds, unconverged, runs }: Tally, goal: string): string {
   if (runs === 0) return "none";
-  if (rounds === undefined) return `it never came to this: ${agreed}`;
+  if (rounds === undefined) return `did not converge`;
   const { median, p99, max } = rounds;
-  const text = runs === 1 ? `${median}` : `median ${median}, p99 ${p99}, at most ${max}`;
-  const missing = unconverged > 0 ? `; never in ${counted(unconverged, "run")}` : "";
-  return `${text} after all faults until ${agreed}${missing}`;
+  const text = runs === 1 ? `${median}` : `median ${median}, p99 ${p99}, max ${max}`;
+  const missing = unconverged > 0 ? `; ${pluralize(unconverged, "run")} did not converge` : "";
+  return `${text} from the end of faults until ${goal}${missing}`;
 }
 
 function faultLines(
@@ -152,7 +153,7 @@ function faultLines(
     if (plan.rules.length === 0) return ["none"];
     return plan.rules.map((rule, index) => {
       const fired = tally.firedByIndex[index] ?? 0;
-      return `${describeRule(rule)}: ${fired > 0 ? `fired ${counted(fired, "time")}` : styled("yellow", "never fired", stream)}`;
+      return `${describeRule(rule)}: ${fired > 0 ? `fired ${pluralize(fired, "time")}` : styled("yellow", "never fired", stream)}`;
     });
   }
   const columns = [
@@ -162,37 +163,37 @@ function faultLines(
   ];
   const rows = byKind(tally).map(([kind, { runs, fired }]) => [
     kind,
-    grouped(runs),
-    grouped(fired),
+    formatThousands(runs),
+    formatThousands(fired),
   ]);
   return table(columns, rows, stream);
 }
 
 function violationLines({ failures, found }: Tally, stream: NodeJS.WritableStream): string[] {
   if (failures === 0) return [styled("green", "none", stream)];
-  const shown = found.map(({ seed, violation }) => `seed ${seed}: ${violationText(violation)}`);
+  const lines = found.map(({ seed, violation }) => `seed ${seed}: ${violationText(violation)}`);
   const more = failures - found.length;
-  const rest = more > 0 ? [`and ${counted(more, "more failing seed")}`] : [];
-  return [styled("red", `in ${counted(failures, "run")}`, stream), ...shown, ...rest];
+  const rest = more > 0 ? [`and ${pluralize(more, "more failing seed")}`] : [];
+  return [styled("red", `in ${pluralize(failures, "run")}`, stream), ...lines, ...rest];
 }
 
 export function violationText({ checker, atMs, robot, what }: Violation): string {
-  return `${checker} at ${grouped(Math.round(atMs))} ms${robot < 0 ? "" : `, ${robotName(robot)}`}: ${what}`;
+  return `${checker} at ${formatThousands(Math.round(atMs))} ms${robot < 0 ? "" : `, ${robotName(robot)}`}: ${what}`;
 }
 
-function replayLine({ path }: Settled): string {
+function replayLine({ path }: SavedFailure): string {
   return `replay: ${ownCommand()} sim --replay ${path}`;
 }
 
-/** What goes to stderr, too: such a sweep has not tested its plan. */
-function remarks({ series }: Simulation, tally: Tally): string[] {
+/** Returns warnings about faults that never fired, since those faults were not tested. */
+function warnings({ series }: Simulation, tally: Tally): string[] {
   const plan = planOf(series);
   const never = neverFired(plan, tally);
   if (plan !== undefined) return never.map((rule) => `note: this fault never fired: ${rule}`);
   return never.length > 0 ? [`note: these faults never fired: ${never.join(", ")}`] : [];
 }
 
-/** Rules that did nothing in all runs: in words, or by kind when each seed has others. */
+/** Lists the rules that never fired: as descriptions for a fixed plan, or as kinds for a swarm. */
 function neverFired(plan: FaultPlan | undefined, tally: Tally): string[] {
   if (tally.runs === 0) return [];
   if (plan === undefined) {

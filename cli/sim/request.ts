@@ -1,5 +1,5 @@
 /**
- * The options of `hearsay sim`, checked before any work begins.
+ * Validates the options of `hearsay sim` before any simulation starts.
  *
  * @module
  */
@@ -16,12 +16,12 @@ import {
 } from "../../coordinator/simulator/experiment/limits.ts";
 import { describeSeeds, type SeedRange } from "../../coordinator/simulator/experiment/seeds.ts";
 import type { Series } from "../../coordinator/simulator/experiment/series.ts";
-import { grouped } from "../../robots/engine/format.ts";
+import { formatThousands } from "../../robots/engine/format.ts";
 import { DEFAULT_SCENARIO, type Scenario } from "../../coordinator/simulator/world/scenario.ts";
 import { type Adjustable, roundsAllowed } from "../../coordinator/simulator/world/swarm.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
-import { checkOutput } from "../../coordinator/run/output_folder.ts";
-import { robotsNamed } from "../../coordinator/run/nemesis/change_faults.ts";
+import { checkOutput } from "../../coordinator/run/run_directory.ts";
+import { robotsInPlan } from "../../coordinator/run/nemesis/change_faults.ts";
 import { type FaultFlags, givenFlags, plannedFaults, rulesOf } from "../shared/fault_flags.ts";
 
 export interface SimFlags
@@ -47,11 +47,11 @@ export interface SimFlags
   readonly json?: boolean;
 }
 
-/** Replaced in tests. */
+/** Overrides for tests. */
 export interface SimEnvironment {
   /** A module that exports `simulate`. */
   readonly simulator?: URL;
-  /** In bytes. */
+  /** Memory available to simulations, in bytes. */
   readonly memoryBytes?: number;
 }
 
@@ -60,14 +60,14 @@ export interface Simulation {
   readonly seeds: SeedRange;
   readonly seedsText: string;
   readonly jobs: number;
-  /** Heap that each thread may need, MiB. */
+  /** Heap size needed per worker thread, in MiB. */
   readonly heapMb: number;
 }
 
 export const SECRET = DEFAULT_SCENARIO.system;
 
-/** Flags that only concern the secret. */
-const OF_SECRET = new Set([
+/** Flags that apply only to the secret simulation. */
+const SECRET_ONLY_FLAGS = new Set([
   "words",
   "copies",
   "exchange",
@@ -82,13 +82,15 @@ const COPIES_DEFAULT = 2;
 /** Default duration of faults in gossip periods: about as long as a run without faults. */
 const FAULT_PERIODS_DEFAULT = 10;
 
-/** Share of the machine's memory that simulations may fill. */
-const MEMORY_SHARE = 0.8;
+/** Fraction of total memory that simulations may use. */
+const MEMORY_FRACTION = 0.8;
 
-/** Heap for each byte needed: a collector needs room to work. */
+/** Heap size relative to the estimated need, leaving headroom for the garbage collector. */
 const HEAP_FACTOR = 1.5;
 
-/** Flags by the names of what they set in a scenario: a swarm leaves alone what was given. */
+/**
+ * Maps flags to scenario settings. --swarm does not randomize settings that were passed explicitly.
+ */
 const ADJUSTABLE: readonly (readonly [flag: keyof SimFlags, name: Adjustable])[] = [
   ["copies", "copies"],
   ["exchange", "exchange"],
@@ -98,25 +100,25 @@ const ADJUSTABLE: readonly (readonly [flag: keyof SimFlags, name: Adjustable])[]
 ];
 
 /**
- * Turns flags into what to do.
+ * Validates the flags and builds the simulation request.
  *
- * @throws UserError (2) for what cannot be used: one line.
+ * @throws UserError (exit code 2) if a flag is invalid.
  */
 export async function checkSimulation(
   command: Command,
   flags: SimFlags,
-  { memoryBytes = memoryFor() }: SimEnvironment,
+  { memoryBytes = usableMemoryBytes() }: SimEnvironment,
 ): Promise<Simulation> {
   const { robots, copies, seeds, seed, swarm, out } = flags;
   if (copies !== undefined && copies > robots) {
-    throw usage(`--copies must not exceed --robots: got ${copies} copies, ${robots} robots`);
+    throw usage(`--copies must not exceed --robots, got ${copies} copies and ${robots} robots`);
   }
   for (const name of ["trace", "report"] as const) {
     if (flags[name] === undefined || seeds === undefined) continue;
-    throw usage(`cannot use --${name} with --seeds because it shows one run: give a --seed`);
+    throw usage(`cannot use --${name} with --seeds: select a single run with --seed`);
   }
   if (flags.report !== undefined && flags.model === "vector") {
-    throw usage("cannot use --report with --model vector because that has no messages to show");
+    throw usage("cannot use --report with --model vector: the model does not record messages");
   }
   checkSystemFlags(command, flags);
   const base = scenarioOf(flags, await plannedFaults(flags));
@@ -125,11 +127,11 @@ export async function checkSimulation(
   const jobs = jobsFor(base, flags, memoryBytes);
   if (out !== undefined) await checkFile(out);
   if (flags.report !== undefined) await checkFile(flags.report);
-  const given = ADJUSTABLE.filter(([flag]) => command.getOptionValueSource(flag) === "cli");
+  const explicit = ADJUSTABLE.filter(([flag]) => command.getOptionValueSource(flag) === "cli");
   const series: Series = {
     base,
     ...(seeds === undefined && { seed }),
-    ...(swarm === true && { swarm: { fixed: given.map(([, name]) => name) } }),
+    ...(swarm === true && { swarm: { fixed: explicit.map(([, name]) => name) } }),
   };
   return {
     series,
@@ -140,26 +142,28 @@ export async function checkSimulation(
   };
 }
 
-/** @throws UserError (2) for options that only concern the secret, used with another system. */
+/** @throws UserError (exit code 2) if a secret-only option is used with another system. */
 function checkSystemFlags(command: Command, { system }: SimFlags): void {
   if (system === SECRET) return;
-  const stray = givenOption(command, (name) => OF_SECRET.has(name));
-  if (stray === undefined) return;
-  throw usage(`cannot use ${stray} with --system ${system}: it only concerns the secret`);
+  const conflicting = findExplicitOption(command, (name) => SECRET_ONLY_FLAGS.has(name));
+  if (conflicting === undefined) return;
+  throw usage(
+    `cannot use ${conflicting} with --system ${system}: the option applies only to --system secret`,
+  );
 }
 
-/** The first option on the command line for which `isStray` holds, as it is typed. */
-export function givenOption(
+/** Returns the long flag of the first explicitly passed option that satisfies `matches`. */
+export function findExplicitOption(
   command: Command,
-  isStray: (name: string) => boolean,
+  matches: (name: string) => boolean,
 ): string | undefined {
   return command.options.find((option) => {
     const name = option.attributeName();
-    return isStray(name) && command.getOptionValueSource(name) === "cli";
+    return matches(name) && command.getOptionValueSource(name) === "cli";
   })?.long;
 }
 
-/** @throws UserError (2) when no file can be written there. */
+/** @throws UserError (exit code 2) if `path` is not writable. */
 async function checkFile(path: string): Promise<void> {
   try {
     await checkOutput(resolve(path));
@@ -169,15 +173,15 @@ async function checkFile(path: string): Promise<void> {
 }
 
 /**
- * Checks a scenario from a file as flags are checked.
+ * Applies the command-line checks to a scenario read from a file.
  *
- * @param source For messages.
- * @throws UserError (2) when it cannot be used.
+ * @param source Description of the file, for error messages.
+ * @throws UserError (exit code 2) if the scenario cannot be run.
  */
 export function checkScenario(
   scenario: Scenario,
   source: string,
-  { memoryBytes = memoryFor() }: SimEnvironment,
+  { memoryBytes = usableMemoryBytes() }: SimEnvironment,
 ): void {
   checkNames(scenario, source);
   checkTime(scenario);
@@ -186,11 +190,11 @@ export function checkScenario(
 
 function scenarioOf(flags: SimFlags, plan: FaultPlan): Scenario {
   const { system, robots, words, exchange, fanout, gossipMs, quietMs, faultMs } = flags;
-  const usualMs = FAULT_PERIODS_DEFAULT * gossipMs;
-  // Clients of other systems work while there are faults, or could be.
+  const defaultMs = FAULT_PERIODS_DEFAULT * gossipMs;
+  // Other systems always need a fault phase, because client operations run only during that phase.
   const faulty = plan.rules.length > 0 || flags.swarm === true || system !== SECRET;
   const faultsMs = faulty
-    ? (faultMs ?? Math.max(...plan.rules.map((rule) => lastMs(rule, usualMs)), usualMs))
+    ? (faultMs ?? Math.max(...plan.rules.map((rule) => lastMs(rule, defaultMs)), defaultMs))
     : 0;
   const scenario: Scenario = {
     ...DEFAULT_SCENARIO,
@@ -209,12 +213,12 @@ function scenarioOf(flags: SimFlags, plan: FaultPlan): Scenario {
   return { ...scenario, convergenceRoundsMax: roundsAllowed(scenario) };
 }
 
-/** When a rule has done what it can: at its end, or a while after its beginning. */
-function lastMs({ afterMs = 0, untilMs }: Rule, usualMs: number): number {
-  return untilMs ?? afterMs + usualMs;
+/** Returns a rule's end time, or `defaultMs` after its start if it is open-ended. */
+function lastMs({ afterMs = 0, untilMs }: Rule, defaultMs: number): number {
+  return untilMs ?? afterMs + defaultMs;
 }
 
-/** @throws UserError (2) for a plan whose rules cannot take effect. */
+/** @throws UserError (exit code 2) if a rule in the plan can never take effect. */
 function checkPlanFits({ plan, robots, faultsMs }: Scenario, flags: SimFlags): void {
   if (flags.faultMs !== undefined && faultsMs === 0) {
     throw usage(
@@ -227,22 +231,20 @@ function checkPlanFits({ plan, robots, faultsMs }: Scenario, flags: SimFlags): v
   for (const [index, { afterMs = 0 }] of plan.rules.entries()) {
     if (afterMs < faultsMs) continue;
     throw usage(
-      `cannot use ${source} because rules[${index - ruleBefore}] begins after ${afterMs} ms and all faults end after ${faultsMs} ms: raise --fault-ms`,
+      `cannot use ${source}: rules[${index - ruleBefore}] starts at ${afterMs} ms, but faults end at ${faultsMs} ms; increase --fault-ms`,
     );
   }
 }
 
-/** @throws UserError (2) when a rule, or a tick that is left out, names a robot that is not there. */
+/** @throws UserError (exit code 2) if a rule or skipped tick refers to an unknown robot. */
 function checkNames(
   { plan, robots, skippedTicks = [] }: Pick<Scenario, "plan" | "robots" | "skippedTicks">,
   source: string,
 ): void {
-  const named = [...robotsNamed(plan), ...skippedTicks.map(({ robot }) => robotName(robot))];
-  const stranger = named.find((name) => !isRobot(name, robots));
-  if (stranger === undefined) return;
-  throw usage(
-    `cannot use ${source} because there is no robot ${stranger}: there are r1 to r${robots}`,
-  );
+  const named = [...robotsInPlan(plan), ...skippedTicks.map(({ robot }) => robotName(robot))];
+  const unknownRobot = named.find((name) => !isRobot(name, robots));
+  if (unknownRobot === undefined) return;
+  throw usage(`cannot use ${source}: unknown robot ${unknownRobot}, expected r1 to r${robots}`);
 }
 
 function isRobot(name: string, robots: number): boolean {
@@ -250,36 +252,40 @@ function isRobot(name: string, robots: number): boolean {
   return number !== undefined && Number(number) <= robots;
 }
 
-/** @throws UserError (2) when virtual time would not last. */
+/** @throws UserError (exit code 2) if the run could exceed the virtual time limit. */
 function checkTime(scenario: Scenario): void {
   const slack = scenario.plan.rules.length > 0 ? DELAY_MS_MAX : 0;
   const neededMs = endMsMax(scenario) + slack;
   if (neededMs <= VIRTUAL_MS_MAX) return;
   throw usage(
-    `cannot simulate ${grouped(Math.ceil(neededMs / 1000))} s of virtual time because there are at most ${grouped(Math.floor(VIRTUAL_MS_MAX / 1000))} s: take a smaller --gossip-ms, --quiet-ms or --fault-ms`,
+    `cannot simulate ${formatThousands(Math.ceil(neededMs / 1000))} s of virtual time: the limit is ${formatThousands(Math.floor(VIRTUAL_MS_MAX / 1000))} s; reduce --gossip-ms, --quiet-ms or --fault-ms`,
   );
 }
 
-/** Threads that there is memory for. @throws UserError (2) when there is not enough for one. */
+/**
+ * Returns the number of workers, limited by memory.
+ *
+ * @throws UserError (exit code 2) if even one simulation does not fit.
+ */
 function jobsFor(base: Scenario, flags: SimFlags, memoryBytes: number): number {
-  const wanted = flags.jobs ?? availableParallelism();
-  if (flags.model === "vector") return wanted;
+  const requested = flags.jobs ?? availableParallelism();
+  if (flags.model === "vector") return requested;
   checkMemory(base, memoryBytes);
-  return Math.max(1, Math.min(wanted, Math.floor(memoryBytes / bytesNeeded(base))));
+  return Math.max(1, Math.min(requested, Math.floor(memoryBytes / bytesNeeded(base))));
 }
 
-/** @throws UserError (2) when there is not enough for one. */
+/** @throws UserError (exit code 2) if the scenario does not fit in memory. */
 function checkMemory(scenario: Scenario, memoryBytes: number): void {
   const needed = bytesNeeded(scenario);
   if (needed <= memoryBytes) return;
   throw usage(
-    `cannot simulate ${grouped(scenario.robots)} robots with ${grouped(scenario.words)} words because that needs some ${gigabytes(needed)}: there are ${gigabytes(memoryBytes)}; take fewer --robots or --words`,
+    `cannot simulate ${formatThousands(scenario.robots)} robots with ${formatThousands(scenario.words)} words: about ${gigabytes(needed)} needed, ${gigabytes(memoryBytes)} available; reduce --robots or --words`,
   );
 }
 
-/** What may be filled without driving the machine into its swap. */
-function memoryFor(): number {
-  return Math.min(totalmem() * MEMORY_SHARE, process.availableMemory());
+/** Returns the number of bytes that can be used without swapping. */
+function usableMemoryBytes(): number {
+  return Math.min(totalmem() * MEMORY_FRACTION, process.availableMemory());
 }
 
 function gigabytes(bytes: number): string {

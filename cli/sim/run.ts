@@ -1,5 +1,5 @@
 /**
- * `hearsay sim` of one run or many: runs them, reports the results, and shrinks the first failure.
+ * Default mode of `hearsay sim`: runs the seeds, shrinks the first failure and prints a report.
  *
  * @module
  */
@@ -7,11 +7,11 @@ import type { Command } from "commander";
 import { countSeeds, describeSeeds } from "../../coordinator/simulator/experiment/seeds.ts";
 import { scenarioOf } from "../../coordinator/simulator/experiment/series.ts";
 import { sweep, type SweepResult } from "../../coordinator/simulator/experiment/sweep.ts";
-import { counted } from "../../robots/engine/format.ts";
-import { progressOn, type ProgressView } from "../../coordinator/ui/terminal/progress.ts";
+import { pluralize } from "../../robots/engine/format.ts";
+import { createProgressView, type ProgressView } from "../../coordinator/ui/terminal/progress.ts";
 import { commandLine } from "../shared/shared_options.ts";
 import { Interruption } from "../shared/signals.ts";
-import { settleFailure, type Settled } from "./failure.ts";
+import { saveFailure, type SavedFailure } from "./failure.ts";
 import { printReport } from "./report.ts";
 import type { SimFlags, Simulation } from "./request.ts";
 
@@ -22,10 +22,10 @@ export async function runSimulation(
   simulator: URL | undefined,
 ): Promise<number> {
   const interruption = new Interruption();
-  const progress = progressOn(process.stderr);
+  const progress = createProgressView(process.stderr);
   try {
     const result = await runSeeds(simulation, simulator, interruption.signal, progress);
-    const failure = await follow(result, simulation, progress, {
+    const failure = await saveFirstFailure(result, simulation, progress, {
       simulator,
       shrink: flags.shrink && interruption.exitCode === undefined,
       out: flags.out,
@@ -33,13 +33,13 @@ export async function runSimulation(
     });
     progress.close();
     printReport(simulation, result, failure, flags.json === true);
-    if (result.next !== undefined) printRest(command, simulation, result);
+    if (result.next !== undefined) printIncomplete(command, simulation, result);
     if (interruption.exitCode !== undefined && result.next !== undefined)
       return interruption.exitCode;
     return result.tally.failures > 0 || result.died !== undefined ? 1 : 0;
   } finally {
     progress.close();
-    interruption.forget();
+    interruption.dispose();
   }
 }
 
@@ -58,26 +58,26 @@ function runSeeds(
     simulator,
     signal,
     onProgress: ({ done, failures, elapsedMs }) => {
-      const note = failures > 0 ? { note: counted(failures, "failure") } : {};
+      const note = failures > 0 ? { note: pluralize(failures, "failure") } : {};
       progress.show({ done, total, elapsedMs, noun: "seed", ...note });
     },
   });
 }
 
-async function follow(
+async function saveFirstFailure(
   { tally }: SweepResult,
   { series, heapMb }: Simulation,
   progress: ProgressView,
-  options: Omit<Parameters<typeof settleFailure>[1], "progress">,
-): Promise<Settled | undefined> {
+  options: Omit<Parameters<typeof saveFailure>[1], "progress">,
+): Promise<SavedFailure | undefined> {
   const [first] = tally.found;
   if (first === undefined) return undefined;
   const scenario = scenarioOf({ ...series, seed: first.seed }, 0);
-  return settleFailure(scenario, { ...options, heapMb, progress });
+  return saveFailure(scenario, { ...options, heapMb, progress });
 }
 
 /** Reports why the sweep is incomplete, and how to continue. */
-function printRest(
+function printIncomplete(
   command: Command,
   { series, seeds }: Simulation,
   { died, next }: SweepResult,
@@ -87,6 +87,6 @@ function printRest(
   else {
     const rest = describeSeeds({ first: next!, last: seeds.last });
     const line = commandLine(command, { seeds: rest });
-    process.stderr.write(`hearsay: interrupted before seed ${next}; go on with: ${line}\n`);
+    process.stderr.write(`hearsay: interrupted before seed ${next}; resume with: ${line}\n`);
   }
 }

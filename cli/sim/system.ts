@@ -1,5 +1,5 @@
 /**
- * Systems in files, for `hearsay sim`.
+ * Resolves the `--system` option of `hearsay sim`.
  *
  * @module
  */
@@ -7,35 +7,35 @@ import { relative, resolve, sep } from "node:path";
 import { pathToFileURL } from "node:url";
 import { importDefault } from "../../robots/platform/import_default.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
-import { flawOfSystem } from "../../coordinator/simulator/world/system/check_system.ts";
+import { validateSystem } from "../../coordinator/simulator/world/system/check_system.ts";
 import { SECRET } from "./request.ts";
 
-/** Systems of this project, by name. */
-const NAMED: Readonly<Record<string, URL>> = {
+/** Built-in systems by name. */
+const BUILT_IN: Readonly<Record<string, URL>> = {
   mesh: new URL("../../coordinator/simulator/world/system/mesh_system.ts", import.meta.url),
   chat: new URL("../../apps/chat/chat_system.ts", import.meta.url),
   scores: new URL("../../apps/scores/scores_system.ts", import.meta.url),
 };
 
-/** The path of a system relative to `folder`; a name stays. */
-export function systemSeenFrom(directory: string, system: string): string {
-  if (system === SECRET || Object.hasOwn(NAMED, system)) return system;
+/** Returns a system's path relative to `directory`. Built-in names are returned unchanged. */
+export function relativeSystemPath(directory: string, system: string): string {
+  if (system === SECRET || Object.hasOwn(BUILT_IN, system)) return system;
   return relative(directory, resolve(system)).replaceAll(sep, "/");
 }
 
 /**
- * The module of a system; `undefined` for the secret.
+ * Returns the module URL of a system, or `undefined` for the secret simulation.
  *
- * @param folder Where a relative path begins.
- * @throws UserError (2) when there is no system: one line.
+ * @param directory Base directory for relative paths.
+ * @throws UserError (exit code 2) if the module cannot be loaded or does not export a system.
  */
-export async function systemAt(system: string, directory = "."): Promise<URL | undefined> {
+export async function resolveSystem(system: string, directory = "."): Promise<URL | undefined> {
   if (system === SECRET) return undefined;
-  if (Object.hasOwn(NAMED, system)) return NAMED[system];
+  if (Object.hasOwn(BUILT_IN, system)) return BUILT_IN[system];
   const file = resolve(directory, system);
   const imported = await importDefault(file);
-  const problem = imported.ok ? flawOfSystem(imported.value) : imported.problem;
+  const problem = imported.ok ? validateSystem(imported.value) : imported.problem;
   if (problem === undefined) return pathToFileURL(file);
   if (!imported.ok && process.env["HEARSAY_DEBUG"]) console.error(imported.cause);
-  throw new UserError(`cannot simulate the system ${system} because ${problem}`, 2);
+  throw new UserError(`cannot load system ${system}: ${problem}`, 2);
 }

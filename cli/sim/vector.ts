@@ -1,11 +1,11 @@
 /**
- * `hearsay sim --model vector`: synchronous rounds of very many robots.
+ * `hearsay sim --model vector`: synchronous rounds for very large clusters.
  *
  * @module
  */
 import type { FaultPlan } from "../../robots/faults/plan.ts";
 import { seconds } from "../../coordinator/run/observe/footer.ts";
-import { counted, grouped } from "../../robots/engine/format.ts";
+import { pluralize, formatThousands } from "../../robots/engine/format.ts";
 import {
   simulateVector,
   type VectorOptions,
@@ -14,15 +14,15 @@ import { UserError } from "../../robots/platform/user_error.ts";
 import type { SimFlags, Simulation } from "./request.ts";
 
 /**
- * Runs the model; returns the exit code.
+ * Runs the vector model and returns the exit code.
  *
- * @throws UserError (2) for what the model does not have.
+ * @throws UserError (exit code 2) if an option is unsupported.
  */
 export function simulateRounds({ series, seedsText }: Simulation, flags: SimFlags): number {
   const { robots, words, copies, exchange, plan } = series.base;
-  const unknown = notInModel(flags);
-  if (unknown !== undefined) {
-    throw new UserError(`cannot use ${unknown} with --model vector: ${WHAT_IT_HAS}`, 2);
+  const unsupported = findUnsupportedOption(flags);
+  if (unsupported !== undefined) {
+    throw new UserError(`cannot use ${unsupported} with --model vector: ${MODEL_LIMITS}`, 2);
   }
   const options: VectorOptions = {
     robots,
@@ -32,9 +32,9 @@ export function simulateRounds({ series, seedsText }: Simulation, flags: SimFlag
     seed: flags.seed,
     ...lossOf(plan),
   };
-  const beganMs = performance.now();
+  const startMs = performance.now();
   const { rounds, messages, payloads, traceHash } = simulateVector(options);
-  const elapsedMs = Math.round(performance.now() - beganMs);
+  const elapsedMs = Math.round(performance.now() - startMs);
   if (flags.json === true) {
     const figures = rounds === undefined ? null : { median: rounds, p99: rounds, max: rounds };
     const result = {
@@ -54,21 +54,21 @@ export function simulateRounds({ series, seedsText }: Simulation, flags: SimFlag
     return 0;
   }
   const text =
-    rounds === undefined ? "never converged" : `converged after ${counted(rounds, "round")}`;
+    rounds === undefined ? "never converged" : `converged after ${pluralize(rounds, "round")}`;
   process.stdout.write(
-    `seed ${seedsText}: ${counted(robots, "robot")}, ${counted(words, "word")}, ${exchange}: ${text}\n` +
-      `messages    ${grouped(messages)}, ${grouped(payloads)} of them with words\n` +
+    `seed ${seedsText}: ${pluralize(robots, "robot")}, ${pluralize(words, "word")}, ${exchange}: ${text}\n` +
+      `messages    ${formatThousands(messages)}, ${formatThousands(payloads)} of them with words\n` +
       `time        ${seconds(elapsedMs)}\n` +
       `trace       ${traceHash}\n`,
   );
   return 0;
 }
 
-const WHAT_IT_HAS =
-  "it has one seed, fanout 1 and as faults only one loss for all messages, or for those with words";
+const MODEL_LIMITS =
+  "the model supports only one seed, fanout 1 and a single loss rule for all messages or all updates";
 
 /** The first option that the model does not support. */
-function notInModel(flags: SimFlags): string | undefined {
+function findUnsupportedOption(flags: SimFlags): string | undefined {
   const { seeds, swarm, trace, fanout, faultMs, out, jobs, shrink } = flags;
   if (seeds !== undefined) return "--seeds";
   if (swarm === true) return "--swarm";
@@ -80,7 +80,7 @@ function notInModel(flags: SimFlags): string | undefined {
   return fanout === 1 ? undefined : `--fanout ${fanout}`;
 }
 
-/** @throws UserError (2) for a plan that is more than loss. */
+/** @throws UserError (exit code 2) if the plan has anything other than one supported loss rule. */
 function lossOf({ rules }: FaultPlan): Pick<VectorOptions, "loss" | "lossOf"> {
   const [rule, ...more] = rules;
   if (rule === undefined) return {};
@@ -90,5 +90,5 @@ function lossOf({ rules }: FaultPlan): Pick<VectorOptions, "loss" | "lossOf"> {
       return { loss: rate, ...(carrying === "update" && { lossOf: "updates" }) };
     }
   }
-  throw new UserError(`cannot use this fault plan with --model vector: ${WHAT_IT_HAS}`, 2);
+  throw new UserError(`cannot use this fault plan with --model vector: ${MODEL_LIMITS}`, 2);
 }

@@ -1,21 +1,24 @@
 /**
- * Detects a node's program that blocks the event loop, such as an endless loop. Not even Ctrl-C works
- * then, so a separate thread watches, names the node and ends the process.
+ * Detects a node program that blocks the event loop, for example with an infinite loop. Even Ctrl-C
+ * cannot be handled then, so a worker thread reports the node and kills the process.
  *
  * @module
  */
 import { Worker } from "node:worker_threads";
 
-/** Shared by both threads. */
+/** Indexes into the array shared by both threads. */
 export const CELLS = { beats: 0, isArmed: 1, acting: 2, count: 3 } as const;
 
-/** The event loop turns every few milliseconds unless it is blocked. */
-const BEAT_MS = 250;
+/** Interval between heartbeats from the main thread's event loop. */
+const HEARTBEAT_MS = 250;
 
 export interface HangWatch {
-  /** Called with the node that acts next. */
+  /** Records which node is about to run. */
   acting(node: string): void;
-  /** Whether programs are running: what the workbench does afterwards may take a while. */
+  /**
+   * Enables or disables detection. Disable it once the nodes have stopped, since checking may block
+   * for a long time.
+   */
   arm(isArmed: boolean): void;
   stop(): void;
 }
@@ -27,23 +30,23 @@ export function watchForHangs(nodes: readonly string[]): HangWatch {
     workerData: { cells, nodes },
   });
   thread.unref();
-  // What keeps the watch from starting must not keep the test from running.
+  // If the worker fails to start, run the test without hang detection.
   thread.on("error", () => {});
-  const beat = setInterval(() => {
+  const heartbeat = setInterval(() => {
     cells[CELLS.beats]! += 1;
-  }, BEAT_MS);
-  beat.unref();
+  }, HEARTBEAT_MS);
+  heartbeat.unref();
   return {
     acting(node) {
       cells[CELLS.acting] = indexes.get(node) ?? 0;
-      // Thousands may act before the event loop gets a turn.
+      // Also count a heartbeat, since thousands of handlers may run within one event loop turn.
       cells[CELLS.beats]! += 1;
     },
     arm(isArmed) {
       cells[CELLS.isArmed] = isArmed ? 1 : 0;
     },
     stop() {
-      clearInterval(beat);
+      clearInterval(heartbeat);
       void thread.terminate();
     },
   };

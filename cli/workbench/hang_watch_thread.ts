@@ -1,5 +1,5 @@
 /**
- * The thread of hang_watch.ts.
+ * Worker thread for hang_watch.ts.
  *
  * @module
  */
@@ -7,10 +7,10 @@ import { writeSync } from "node:fs";
 import { workerData } from "node:worker_threads";
 import { CELLS } from "./hang_watch.ts";
 
-/** No honest handler takes this long, on any machine. */
+/** Hang threshold, far longer than a correct handler takes on a slow machine. */
 const HANG_MS = 10_000;
 
-const LOOK_MS = 500;
+const POLL_MS = 500;
 
 const STDERR = 2;
 
@@ -32,8 +32,8 @@ setInterval(() => {
   }
   if (nowMs - sinceMs < HANG_MS) return;
   const node = nodes[cells[CELLS.acting]!] ?? "a node";
-  const what = `INVALID: ${node}'s program does not come back: it has been at work for ${HANG_MS / 1000} s without a pause (a loop without an end?)`;
-  writeSync(STDERR, `hearsay: ${what}\n`);
-  // The main thread cannot handle anything else.
+  const message = `INVALID: ${node} has blocked the event loop for ${HANG_MS / 1000} s (infinite loop?)`;
+  writeSync(STDERR, `hearsay: ${message}\n`);
+  // The blocked main thread cannot handle a catchable signal.
   process.kill(process.pid, "SIGKILL");
-}, LOOK_MS);
+}, POLL_MS);

@@ -1,5 +1,5 @@
 /**
- * `--log-net-send` and `--log-net-recv`: every message as a line on stderr.
+ * Implements `--log-net-send` and `--log-net-recv`, which log each message to stderr.
  *
  * @module
  */
@@ -16,16 +16,18 @@ export function netLogs(flags: {
   if (!logNetSend && !logNetRecv) return [];
   return [
     {
-      sent: (envelope, atNs) => void (logNetSend && show("send", envelope, atNs)),
-      received: (envelope, atNs) => void (logNetRecv && show("recv", envelope, atNs)),
+      sent: (envelope, atNs) => void (logNetSend && logMessage("send", envelope, atNs)),
+      received: (envelope, atNs) => void (logNetRecv && logMessage("recv", envelope, atNs)),
       lost: (envelope, atNs, reason) =>
-        void (logNetRecv && show(`lost (${reason})`, envelope, atNs)),
-      duplicated: (envelope, atNs) => void (logNetSend && show("send again", envelope, atNs)),
+        void (logNetRecv && logMessage(`lost (${reason})`, envelope, atNs)),
+      duplicated: (envelope, atNs) => void (logNetSend && logMessage("duplicate", envelope, atNs)),
     },
   ];
 }
 
-function show(what: string, { id, src, dest, body }: Envelope, atNs: number): void {
+function logMessage(event: string, { id, src, dest, body }: Envelope, atNs: number): void {
   const at = (atNs / NS_PER_S).toFixed(6);
-  process.stderr.write(`${at} ${what} ${id} ${src} -> ${dest} ${printable(stringifyJson(body))}\n`);
+  process.stderr.write(
+    `${at} ${event} ${id} ${src} -> ${dest} ${printable(stringifyJson(body))}\n`,
+  );
 }

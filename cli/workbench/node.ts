@@ -1,6 +1,6 @@
 /**
- * `hearsay node`: a node's program on stdin and stdout. It loads only what it needs, because a test
- * may start 25 of them at once.
+ * `hearsay node`: runs a node program over stdin and stdout. Imports are lazy because a test may
+ * start 25 of these processes at once.
  *
  * @module
  */
@@ -10,77 +10,78 @@ import { type NamedProgram, PROGRAMS } from "../../apps/glomers/programs.ts";
 import type { NodeProgram } from "../../robots/node/node.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
 
-/** The programs of hearsay by name. Each is loaded when it is needed. */
+/** Built-in programs by name, loaded on demand. */
 export type NamedPrograms = Readonly<Record<string, NamedProgram>>;
 
 export function nodeCommand(named: NamedPrograms = PROGRAMS): Command {
   return (
     new Command("node")
-      .description("Run a node's program on stdin and stdout, for hearsay test or Maelstrom.")
+      .description("Run a node program over stdio, for hearsay test or Maelstrom.")
       .argument(
         "<program>",
-        "a name of those below, or a module, TypeScript or JavaScript, whose default export it is",
+        "built-in program name, or a TypeScript or JavaScript module with a default export",
       )
-      .argument("[args...]", "what the program finds as node.args")
+      .argument("[args...]", "arguments available to the program as node.args")
       // Options after the name belong to the program.
       .passThroughOptions()
       .allowUnknownOption()
       .addHelpText(
         "after",
         `
-Programs by name, the challenges of the Gossip Glomers and more:
+Built-in programs, including the Gossip Glomers solutions:
 ${namedLines(named)}
 
 Examples:
   hearsay node echo
   hearsay node ./echo.ts
-  hearsay node broadcast --help          what its options are
-  hearsay node ./gossip.ts --fast 7      its node.args are ["--fast", "7"]
+  hearsay node broadcast --help          show the program's options
+  hearsay node ./gossip.ts --fast 7      set node.args to ["--fast", "7"]
 
-A whole node, echo.ts:
+A complete node (echo.ts):
   /** @type {import("hearsay/node").NodeProgram} */
   export default (node) => {
     node.on("echo", ({ body }) => ({ type: "echo_ok", echo: body.echo }));
   };
 
-By hand, without a test around it:
+Send a message manually:
   echo '{"src":"c1","dest":"n1","body":{"type":"init","msg_id":1,"node_id":"n1","node_ids":["n1"]}}' |
     hearsay node ./echo.ts
 
-stdout is for messages: what the program prints with console goes to stderr.
-Exit code: 0 stdin ended or it was told to end, 1 the program broke, 2 wrong usage.`,
+stdout is reserved for messages. Console output goes to stderr.
+Exit code: 0 stdin closed or shutdown requested, 1 program error, 2 usage error.`,
       )
-      .action((program: string, args: string[]) => perform(program, args, named))
+      .action((program: string, args: string[]) => runNode(program, args, named))
   );
 }
 
 function namedLines(named: NamedPrograms): string {
   const width = Math.max(...Object.keys(named).map((name) => name.length));
   return Object.entries(named)
-    .map(([name, { what }]) => `  ${name.padEnd(width)}  ${what}`)
+    .map(([name, { description }]) => `  ${name.padEnd(width)}  ${description}`)
     .join("\n");
 }
 
-async function perform(file: string, given: string[], named: NamedPrograms): Promise<void> {
-  // Two dashes separate the program's arguments, which changes nothing here.
-  const dashes = given.indexOf("--");
-  const args = dashes < 0 ? given : given.toSpliced(dashes, 1);
-  // Other output between the messages would break the protocol.
+async function runNode(file: string, rawArgs: string[], named: NamedPrograms): Promise<void> {
+  // Remove the optional `--` separator.
+  const dashes = rawArgs.indexOf("--");
+  const args = dashes < 0 ? rawArgs : rawArgs.toSpliced(dashes, 1);
+  // Redirect console output to stderr, since stdout is reserved for protocol messages.
   globalThis.console = new Console(process.stderr);
   const program = await programOf(file, named);
   const help = args.length > 0 && Object.hasOwn(named, file) && (await helpOf(program, args));
   if (help) {
     process.stdout.write(
-      `Usage: hearsay node ${file} [options]\n\n${named[file]!.what}\n\nOptions:\n${help}\n`,
+      `Usage: hearsay node ${file} [options]\n\n${named[file]!.description}\n\nOptions:\n${help}\n`,
     );
     return;
   }
   const { runOnStdio } = await import("../../robots/node/stdio.ts");
-  // It has waited for what could be written. More would wait for a reader that may never come.
+  // runOnStdio has already flushed what it could. Exit now rather than block on a pipe that may
+  // never be read.
   process.exit(await runOnStdio(program, { args }));
 }
 
-/** The help text of a named program, if the arguments ask for it. */
+/** Returns a built-in program's help text if the arguments request it. */
 async function helpOf(program: NodeProgram, args: string[]): Promise<string | undefined> {
   const { checkArgs } = await import("../../apps/glomers/check_args.ts");
   const check = checkArgs(program, args);
@@ -95,9 +96,9 @@ async function programOf(file: string, named: NamedPrograms): Promise<NodeProgra
   if (loaded.ok) return loaded.program;
   if (process.env["HEARSAY_DEBUG"] && loaded.cause !== undefined) console.error(loaded.cause);
   const exitCode = loaded.cause === undefined ? 2 : 1;
-  const names = NAME.test(file) ? `, and its name is none of ${Object.keys(named).join(", ")}` : "";
-  throw new UserError(`cannot run ${file} as a node because ${loaded.problem}${names}`, exitCode);
+  const names = NAME.test(file) ? `; built-in programs are ${Object.keys(named).join(", ")}` : "";
+  throw new UserError(`cannot run ${file} as a node: ${loaded.problem}${names}`, exitCode);
 }
 
-/** Could be the name of a program: files mostly have an extension. */
+/** Matches arguments that look like a program name rather than a file path. */
 const NAME = /^[\w-]+$/;

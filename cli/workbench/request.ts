@@ -1,5 +1,5 @@
 /**
- * From the flags of `hearsay test` to a plan.
+ * Converts `hearsay test` flags into a test plan.
  *
  * @module
  */
@@ -12,8 +12,8 @@ import {
   modelNamed,
 } from "../../coordinator/workbench/checkers/transactions/models.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
-import { listed } from "../../robots/engine/format.ts";
-import { flawForNodes } from "../../coordinator/workbench/network/node_rules.ts";
+import { formatList } from "../../robots/engine/format.ts";
+import { findUnsupportedRule } from "../../coordinator/workbench/network/node_rules.ts";
 import { TEST_REPLAY, type TestReplay } from "../../coordinator/workbench/run/case_file.ts";
 import { parseExpectations } from "../../coordinator/workbench/expectation.ts";
 import {
@@ -23,7 +23,7 @@ import {
   type LatencyDistribution,
   type TestPlan,
 } from "../../coordinator/workbench/plan.ts";
-import { robotsNamed } from "../../coordinator/run/nemesis/change_faults.ts";
+import { robotsInPlan } from "../../coordinator/run/nemesis/change_faults.ts";
 import { readPlan } from "../shared/fault_flags.ts";
 import { readReplay } from "../shared/read_input.ts";
 
@@ -53,7 +53,7 @@ export interface TestFlags extends Pick<
   readonly strict?: boolean;
   readonly runs: number;
   readonly testCount?: number;
-  /** `false`: keep nothing. */
+  /** Results directory, or `false` to save nothing. */
   readonly store: string | false;
   readonly shrink: boolean;
   readonly replay?: string;
@@ -67,8 +67,8 @@ export const NODES_MAX = 1000;
 
 const CONCURRENCY_MAX = 10_000;
 
-/** Names that nodes must not have: the services' and, as `c` and a number, the clients'. */
-const TAKEN = /^(lin-kv|seq-kv|lww-kv|lin-tso|c\d+)$/;
+/** Names reserved for services and clients (`c` followed by digits). */
+const RESERVED_NAME = /^(lin-kv|seq-kv|lww-kv|lin-tso|c\d+)$/;
 
 export function planOf(flags: TestFlags, args: readonly string[], seed: string): TestPlan {
   const nodes = nodesOf(flags);
@@ -96,9 +96,9 @@ export function planOf(flags: TestFlags, args: readonly string[], seed: string):
 }
 
 /**
- * A plan with the rules of `--faults` behind its own.
+ * Appends the rules from the `--faults` file to the plan.
  *
- * @throws UserError (exit 2) for a file that is no fault plan, or none for these nodes.
+ * @throws UserError (exit 2) if the file is invalid or does not apply to these nodes.
  */
 export async function withFaultFile(
   plan: TestPlan,
@@ -106,53 +106,53 @@ export async function withFaultFile(
 ): Promise<TestPlan> {
   if (path === undefined) return plan;
   const faults = await readPlan(path);
-  const stranger = robotsNamed(faults).find((name) => !plan.nodes.includes(name));
-  const flaw =
-    stranger === undefined
-      ? flawForNodes(faults, module !== undefined)
-      : `there is no node ${stranger}: there are ${listed(plan.nodes)}`;
-  if (flaw !== undefined) throw new UserError(`cannot use the fault plan ${path}: ${flaw}`, 2);
+  const unknownNode = robotsInPlan(faults).find((name) => !plan.nodes.includes(name));
+  const problem =
+    unknownNode === undefined
+      ? findUnsupportedRule(faults, module !== undefined)
+      : `unknown node ${unknownNode} (nodes: ${formatList(plan.nodes)})`;
+  if (problem !== undefined)
+    throw new UserError(`cannot use the fault plan ${path}: ${problem}`, 2);
   return { ...plan, faults: { ...faults, rules: [...plan.faults.rules, ...faults.rules] } };
 }
 
-/** As Jepsen puts them together: of the file, of the list, and one by one. */
+/** Collects node names in Jepsen's order: `--nodes-file`, `--nodes`, then `--node`. */
 function nodesOf({ nodeCount, nodesFile, nodes, node = [] }: TestFlags): readonly string[] {
   if (nodeCount !== undefined) return Array.from({ length: nodeCount }, (_, i) => `n${i}`);
   const given = nodes?.split(",").map((name) => name.trim()) ?? [];
-  const names = [...(nodesFile === undefined ? [] : namesIn(nodesFile)), ...given, ...node];
+  const names = [...(nodesFile === undefined ? [] : readNames(nodesFile)), ...given, ...node];
   if (names.length === 0 && nodesFile === undefined) return DEFAULT_PLAN.nodes;
-  const bad = names.find((name, i) => name === "" || TAKEN.test(name) || names.indexOf(name) !== i);
+  const bad = names.find(
+    (name, i) => name === "" || RESERVED_NAME.test(name) || names.indexOf(name) !== i,
+  );
   if (bad === undefined && names.length >= 1 && names.length <= NODES_MAX) return names;
   throw new UserError(
-    `cannot start the nodes because they must have 1 to ${NODES_MAX} different names, none of them a ` +
-      `service's or like c0: got ${bad === undefined ? `${names.length} names` : `"${bad}"`}`,
+    `node names must be 1 to ${NODES_MAX} unique names, excluding service names and ` +
+      `client names such as c0, got ${bad === undefined ? `${names.length} names` : `"${bad}"`}`,
     2,
   );
 }
 
-function namesIn(file: string): string[] {
+function readNames(file: string): string[] {
   try {
     return readFileSync(file, "utf8")
       .split("\n")
       .map((line) => line.trim())
       .filter((line) => line !== "");
   } catch (error) {
-    const why = (error as NodeJS.ErrnoException).code ?? String(error);
-    throw new UserError(
-      `cannot read --nodes-file ${file} because it must be readable: got ${why}`,
-      2,
-    );
+    const reason = (error as NodeJS.ErrnoException).code ?? String(error);
+    throw new UserError(`cannot read --nodes-file ${file}: ${reason}`, 2);
   }
 }
 
-/** A number, or with an n behind it a multiple of the nodes: `4n`. */
+/** Parses an absolute count, or a multiple of the node count such as `4n`. */
 function concurrencyOf(text: string, nodeCount: number): number {
   const match = /^(\d+)(n?)$/.exec(text.trim());
   const value = match === null ? Number.NaN : Number(match[1]) * (match[2] === "n" ? nodeCount : 1);
   if (value >= 1 && value <= CONCURRENCY_MAX) return value;
   throw new UserError(
-    `cannot use --concurrency because it must be a number from 1 to ${CONCURRENCY_MAX}, or one like 4n ` +
-      `(for each node): got "${text}"`,
+    `--concurrency must be an integer from 1 to ${CONCURRENCY_MAX} or a per-node count ` +
+      `such as 4n, got "${text}"`,
     2,
   );
 }
@@ -161,10 +161,7 @@ function availabilityOf(text: string | undefined): TestPlan["availability"] {
   if (text === undefined || text === "total") return text;
   const value = text.trim() === "" ? Number.NaN : Number(text);
   if (value >= 0 && value <= 1) return value;
-  throw new UserError(
-    `cannot use --availability because it must be total or a number from 0 to 1: got "${text}"`,
-    2,
-  );
+  throw new UserError(`--availability must be total or a number from 0 to 1, got "${text}"`, 2);
 }
 
 function modelsOf(text: string): ConsistencyModel[] {
@@ -172,20 +169,20 @@ function modelsOf(text: string): ConsistencyModel[] {
     const model = modelNamed(each.trim());
     if (model !== undefined) return model;
     throw new UserError(
-      `cannot use --consistency-models because it must be a list of ${MODELS.join(", ")}: got "${each}"`,
+      `--consistency-models must be a list of ${MODELS.join(", ")}, got "${each}"`,
       2,
     );
   });
 }
 
 /**
- * Reads the replay file of a test.
+ * Reads a test's replay file.
  *
- * @param module Instead of the file's own.
- * @throws UserError (exit 2) when it is none.
+ * @param module Overrides the module recorded in the file.
+ * @throws UserError (exit 2) if the file is not a valid replay.
  */
 export async function replayOf(file: string, module: string | undefined): Promise<TestReplay> {
   const replay = readReplay(file, TEST_REPLAY);
-  // `latest` leads elsewhere, and from there the module was named.
+  // Resolve the `latest` symlink first, since the module path is relative to the real directory.
   return { ...replay, module: module ?? join(dirname(await realpath(file)), replay.module) };
 }

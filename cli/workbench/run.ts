@@ -1,16 +1,16 @@
 /**
- * What `hearsay test` does: one test with a full report, or a sweep over many seeds.
+ * Implements `hearsay test`: a single test with a full report, or a sweep over many seeds.
  *
  * @module
  */
 import { ownCommand } from "../../robots/platform/own_command.ts";
 import { stringifyJson } from "../../robots/engine/json.ts";
 import type { NodeProgram } from "../../robots/node/node.ts";
-import { counted } from "../../robots/engine/format.ts";
-import { progressOn, type ProgressView } from "../../coordinator/ui/terminal/progress.ts";
+import { pluralize } from "../../robots/engine/format.ts";
+import { createProgressView, type ProgressView } from "../../coordinator/ui/terminal/progress.ts";
 import { hasColor } from "../../coordinator/ui/terminal/terminal.ts";
 import type { Verdict } from "../../coordinator/workbench/checkers/history.ts";
-import { lookUpIn, MessageLog } from "../../coordinator/workbench/record/message_log.ts";
+import { createMessageLookup, MessageLog } from "../../coordinator/workbench/record/message_log.ts";
 import { commandOf } from "../../coordinator/workbench/page/plan_flags.ts";
 import type { TestPlan } from "../../coordinator/workbench/plan.ts";
 import { shrink, type ShrunkCase } from "../../coordinator/workbench/run/shrink_case.ts";
@@ -20,23 +20,30 @@ import type { MessageLookup } from "../../coordinator/workbench/report/failure_l
 import { Interruption } from "../shared/signals.ts";
 import { printable, shellQuote } from "../../coordinator/ui/terminal/printable.ts";
 import { netLogs } from "./net_log.ts";
-import { keepCase, keepNothing, keepOne, type Kept, type OneOptions, withProgress } from "./one.ts";
+import {
+  saveCase,
+  runWithoutSaving,
+  runAndSave,
+  type SingleRunResult,
+  type SingleRunOptions,
+  withProgress,
+} from "./single_run.ts";
 import { planOf, replayOf, type TestFlags, withFaultFile } from "./request.ts";
 import { reportSweep, type SweepRow, sweepRow } from "./sweep.ts";
 import { type Target, targetOf } from "./target.ts";
 
 const SHRINK_MS_MAX = 20_000;
 
-/** Runs the tests; returns the exit code. */
+/** Runs the tests and returns the exit code. */
 export async function performTest(flags: TestFlags, args: readonly string[]): Promise<number> {
   const interruption = new Interruption();
-  const progress = progressOn(process.stderr);
+  const progress = createProgressView(process.stderr);
   try {
     const verdict = await new TestCommand(flags, args, interruption.signal, progress).perform();
     return interruption.exitCode ?? exitCodeOf(verdict);
   } finally {
     progress.close();
-    interruption.forget();
+    interruption.dispose();
   }
 }
 
@@ -70,29 +77,33 @@ class TestCommand {
     const seed = flags.seed ?? String(randomSeed());
     const plan = await withFaultFile(planOf(flags, this.#args, seed), flags);
     const target = await targetOf(flags);
-    return flags.runs === 1 ? this.#one(target, plan) : this.#sweep(target, plan);
+    return flags.runs === 1 ? this.#runSingle(target, plan) : this.#sweep(target, plan);
   }
 
-  /** One test with a full report. */
-  async #one(target: Target, plan: TestPlan): Promise<Verdict> {
-    const kept = await this.#watched(target, plan, (options) => this.#keep(options));
-    const shrunk = await this.#shrink(target, kept);
-    this.#print(kept, shrunk);
-    return kept.tested.outcome.valid;
+  /** Runs one test and prints a full report. */
+  async #runSingle(target: Target, plan: TestPlan): Promise<Verdict> {
+    const completed = await this.#runWithProgress(target, plan, (options) =>
+      this.#runAndSave(options),
+    );
+    const shrunk = await this.#shrink(target, completed);
+    this.#print(completed, shrunk);
+    return completed.tested.outcome.valid;
   }
 
   async #replay(file: string): Promise<Verdict> {
     const replayed = await replayOf(file, this.#flags.module);
     const { plan, script, module, trace } = replayed;
     const target = await targetOf({ module });
-    const kept = await this.#watched(target, plan, (options) => this.#keep({ ...options, script }));
+    const completed = await this.#runWithProgress(target, plan, (options) =>
+      this.#runAndSave({ ...options, script }),
+    );
     this.#progress.close();
-    if (kept.tested.trace !== trace)
+    if (completed.tested.trace !== trace)
       process.stderr.write(
         "hearsay: the replay diverged from the recording: the module or hearsay has changed\n",
       );
-    this.#print(kept, undefined);
-    return kept.tested.outcome.valid;
+    this.#print(completed, undefined);
+    return completed.tested.outcome.valid;
   }
 
   async #sweep(target: Target, first: TestPlan): Promise<Verdict> {
@@ -100,46 +111,51 @@ class TestCommand {
     const rows: SweepRow[] = [];
     for (let run = 0; run < runs && !this.#signal.aborted; run++) {
       const plan = { ...first, seed: seedAfter(first.seed, run) };
-      // A module's run can be had again; a program's cannot.
-      const work = (options: OneOptions): Promise<Kept> =>
-        target.program === undefined ? this.#keep(options) : keepNothing(options);
+      // Save only real-time runs, since a module's run can be reproduced from its seed.
+      const work = (options: SingleRunOptions): Promise<SingleRunResult> =>
+        target.program === undefined ? this.#runAndSave(options) : runWithoutSaving(options);
       const failed = rows.filter(({ valid }) => valid !== true).length;
       const note = failed > 0 ? { note: `${failed} failed` } : {};
       this.#show({ done: run, total: runs, noun: "seed", ...note });
-      // One after the other: tests in real time would disturb each other.
-      const kept = await this.#watched(target, plan, work, true);
-      if (!this.#signal.aborted) rows.push(sweepRow(kept));
+      // Run sequentially, because real-time tests would affect each other's timing.
+      const completed = await this.#runWithProgress(target, plan, work, true);
+      if (!this.#signal.aborted) rows.push(sweepRow(completed));
     }
     this.#progress.close();
     const isJson = this.#flags.json === true;
     const verdict = reportSweep(rows, { json: isJson, runs });
-    const bad = rows.find(({ valid }) => valid !== true);
-    if (bad !== undefined && !isJson && target.program !== undefined && !this.#signal.aborted) {
-      process.stdout.write("\nThe first of them:\n");
-      await this.#one(target, { ...first, seed: bad.seed });
+    const firstFailure = rows.find(({ valid }) => valid !== true);
+    if (
+      firstFailure !== undefined &&
+      !isJson &&
+      target.program !== undefined &&
+      !this.#signal.aborted
+    ) {
+      process.stdout.write("\nFirst failing seed:\n");
+      await this.#runSingle(target, { ...first, seed: firstFailure.seed });
     }
     return verdict;
   }
 
-  #keep(options: OneOptions): Promise<Kept> {
+  #runAndSave(options: SingleRunOptions): Promise<SingleRunResult> {
     const { store } = this.#flags;
-    if (store === false) return keepNothing(options);
-    return keepOne(options, store, commandOf(options.plan, programFlag(this.#flags)));
+    if (store === false) return runWithoutSaving(options);
+    return runAndSave(options, store, commandOf(options.plan, programFlag(this.#flags)));
   }
 
-  #watched(
+  #runWithProgress(
     target: Target,
     plan: TestPlan,
-    work: (options: OneOptions) => Promise<Kept>,
+    work: (options: SingleRunOptions) => Promise<SingleRunResult>,
     isQuiet = false,
-  ): Promise<Kept> {
+  ): Promise<SingleRunResult> {
     const total = Math.ceil(plan.timeLimitMs / 1000);
     let note = "starting";
     const show = (seconds: number): void => {
       const done = Math.min(Math.floor(seconds), total);
       if (!isQuiet) this.#show({ done, total, noun: "second", note });
     };
-    const watch = { phase: (what: string) => void (note = what) };
+    const watch = { phase: (phase: string) => void (note = phase) };
     return withProgress(target, show, (progress) =>
       work({
         target,
@@ -153,17 +169,20 @@ class TestCommand {
     );
   }
 
-  async #shrink(target: Target, { tested, directory }: Kept): Promise<ShrunkAndTold | undefined> {
+  async #shrink(
+    target: Target,
+    { tested, directory }: SingleRunResult,
+  ): Promise<ShrunkWithMessages | undefined> {
     const { program } = target;
-    const { valid, complaints } = tested.outcome;
-    // A smaller test says nothing about a figure that is too high.
-    const isFailure = valid !== true && complaints[0]?.anomaly !== "expectation";
+    const { valid, problems } = tested.outcome;
+    // Do not shrink unmet expectations, since a smaller test has different metrics.
+    const isFailure = valid !== true && problems[0]?.anomaly !== "expectation";
     if (!isFailure || program === undefined || !this.#flags.shrink || this.#signal.aborted)
       return undefined;
     const untilMs = performance.now() + SHRINK_MS_MAX;
     const shrunk = await shrink(tested, {
       program,
-      isLate: () => this.#signal.aborted || performance.now() > untilMs,
+      shouldStop: () => this.#signal.aborted || performance.now() > untilMs,
       onSmaller: ({ case: { script }, attempts }) =>
         this.#show({
           done: attempts,
@@ -172,13 +191,13 @@ class TestCommand {
           note: `shrinking: ${script.operations.length} operations left`,
         }),
     });
-    if (directory !== undefined) await keepCase(directory, target.name, shrunk);
-    return told(shrunk, program);
+    if (directory !== undefined) await saveCase(directory, target.name, shrunk);
+    return captureMessages(shrunk, program);
   }
 
-  #print(kept: Kept, shrunk: ShrunkAndTold | undefined): void {
+  #print(completed: SingleRunResult, shrunk: ShrunkWithMessages | undefined): void {
     this.#progress.close();
-    const { tested, directory } = kept;
+    const { tested, directory } = completed;
     if (this.#flags.json === true) {
       const { outcome, trace } = tested;
       const result = { ...(outcome.results as object), trace, directory: directory ?? null };
@@ -186,7 +205,7 @@ class TestCommand {
       return;
     }
     const color = hasColor(process.stdout, process.env);
-    process.stdout.write(failureReport(tested.outcome, { ...kept, color }));
+    process.stdout.write(failureReport(tested.outcome, { ...completed, color }));
     if (shrunk !== undefined) process.stdout.write(shrunkText(shrunk, directory, color));
   }
 
@@ -195,12 +214,12 @@ class TestCommand {
   }
 }
 
-/** A seed that is easy to type again: up to nine digits. */
+/** Returns a random seed of at most nine digits, short enough to retype. */
 export function randomSeed(): number {
   return Math.floor(Math.random() * 1_000_000_000);
 }
 
-/** Seeds that are numbers are counted on; others get a number behind them. */
+/** Derives a sweep's next seed by incrementing a numeric seed or adding a suffix to any other. */
 function seedAfter(seed: string, run: number): string {
   if (run === 0) return seed;
   return /^\d{1,15}$/.test(seed) ? String(Number(seed) + run) : `${seed}-${run}`;
@@ -210,17 +229,20 @@ function logLine(node: string, line: string): void {
   process.stderr.write(`${node}: ${printable(line)}\n`);
 }
 
-interface ShrunkAndTold extends ShrunkCase {
+interface ShrunkWithMessages extends ShrunkCase {
   readonly messages: MessageLookup;
 }
 
-/** The smallest test once more, with its messages: there are few. */
-async function told(shrunk: ShrunkCase, program: NodeProgram): Promise<ShrunkAndTold> {
-  const pieces: string[] = [];
-  const log = new MessageLog((lines) => void pieces.push(lines));
+/** Reruns the shrunk test to capture its messages, which are few enough to hold in memory. */
+async function captureMessages(
+  shrunk: ShrunkCase,
+  program: NodeProgram,
+): Promise<ShrunkWithMessages> {
+  const chunks: string[] = [];
+  const log = new MessageLog((lines) => void chunks.push(lines));
   await testInVirtualTime({ ...shrunk.case, program, journals: [log] });
   log.flush();
-  return { ...shrunk, messages: lookUpIn(() => pieces) };
+  return { ...shrunk, messages: createMessageLookup(() => chunks) };
 }
 
 function programFlag({ bin, module }: TestFlags): string {
@@ -228,18 +250,18 @@ function programFlag({ bin, module }: TestFlags): string {
 }
 
 function shrunkText(
-  { case: smallest, tested, attempts, messages }: ShrunkAndTold,
+  { case: smallest, tested, attempts, messages }: ShrunkWithMessages,
   directory: string | undefined,
   color: boolean,
 ): string {
   const { operations, faultEvents } = smallest.script;
   const { rules } = smallest.plan.faults;
-  const faults = `${counted(rules.length, "fault rule")} and ${counted(faultEvents.length, "step")} of the nemesis`;
-  const parts = `${counted(operations.length, "operation")}, ${faults}`;
-  const head = `\nThe smallest test with this failure (${counted(attempts, "trial")}): ${parts}\n`;
-  const again =
+  const faults = `${pluralize(rules.length, "fault rule")} and ${pluralize(faultEvents.length, "nemesis event")}`;
+  const parts = `${pluralize(operations.length, "operation")}, ${faults}`;
+  const head = `\nSmallest failing test (${pluralize(attempts, "trial")}): ${parts}\n`;
+  const replayHint =
     directory === undefined
       ? ""
-      : `  again: ${ownCommand()} test --replay ${shellQuote(`${directory}/case.json`)}\n`;
-  return head + failureReport(tested.outcome, { messages, color }) + again;
+      : `  replay: ${ownCommand()} test --replay ${shellQuote(`${directory}/case.json`)}\n`;
+  return head + failureReport(tested.outcome, { messages, color }) + replayHint;
 }

@@ -1,5 +1,5 @@
 /**
- * What came of many seeds: how many passed, how the others failed, and how far the figures are apart.
+ * Reports a multi-seed sweep: the pass count, the failures and the spread of each metric.
  *
  * @module
  */
@@ -7,7 +7,7 @@ import { stringifyJson } from "../../robots/engine/json.ts";
 import { type Verdict, worst } from "../../coordinator/workbench/checkers/history.ts";
 import { messagesPerOperation } from "../../coordinator/workbench/record/net_tally.ts";
 import type { TestOutcome } from "../../coordinator/workbench/record/record.ts";
-import type { Kept } from "./one.ts";
+import type { SingleRunResult } from "./single_run.ts";
 import { table } from "../../coordinator/ui/terminal/table.ts";
 
 const FAILED_SHOWN = 10;
@@ -19,12 +19,12 @@ export interface SweepRow {
   readonly anomaly: string | undefined;
   readonly what: string | undefined;
   readonly directory: string | undefined;
-  /** By name; undefined when the run has no such figure. */
+  /** Metrics by name. A value is undefined if the run lacks that metric. */
   readonly figures: Readonly<Record<string, number | undefined>>;
 }
 
-export function sweepRow({ tested: { outcome }, directory }: Kept): SweepRow {
-  const [first] = outcome.complaints;
+export function sweepRow({ tested: { outcome }, directory }: SingleRunResult): SweepRow {
+  const [first] = outcome.problems;
   const { seed } = outcome.record.plan;
   return {
     seed,
@@ -32,11 +32,11 @@ export function sweepRow({ tested: { outcome }, directory }: Kept): SweepRow {
     anomaly: first?.anomaly,
     what: first?.what,
     directory,
-    figures: figuresOf(outcome),
+    figures: sweepMetrics(outcome),
   };
 }
 
-function figuresOf({ record, net, availability, workload }: TestOutcome): SweepRow["figures"] {
+function sweepMetrics({ record, net, availability, workload }: TestOutcome): SweepRow["figures"] {
   const invocations = record.history.filter(({ type }) => type === "invoke").length;
   const results = workload.results as {
     readonly "stable-latencies"?: Record<string, number> | null;
@@ -51,7 +51,7 @@ function figuresOf({ record, net, availability, workload }: TestOutcome): SweepR
   };
 }
 
-/** Prints the results; returns the overall verdict. */
+/** Prints the results and returns the overall verdict. */
 export function reportSweep(
   rows: readonly SweepRow[],
   { json, runs }: { readonly json: boolean; readonly runs: number },
@@ -67,7 +67,7 @@ export function reportSweep(
   }
   const lines = [`${passed} of ${rows.length} seeds passed`];
   if (rows.length < runs) lines[0] += `, ${runs - rows.length} were not run`;
-  lines.push(...failures(rows), ...figureLines(spreads));
+  lines.push(...failures(rows), ...metricLines(spreads));
   process.stdout.write(`${lines.join("\n")}\n`);
   return verdict;
 }
@@ -111,7 +111,7 @@ const COLUMNS = [
   { title: "max", right: true },
 ];
 
-function figureLines(spreads: Readonly<Record<string, Spread>>): string[] {
+function metricLines(spreads: Readonly<Record<string, Spread>>): string[] {
   const body = Object.entries(spreads).map(([name, { min, median, max }]) => [
     name,
     ...[min, median, max].map((value) => String(Number(value.toFixed(3)))),

@@ -1,6 +1,6 @@
 /**
- * What `hearsay test` tests: a program in real time, or a module in virtual time. One function runs
- * either.
+ * Common interface for the system under test: an executable in real time or a module in virtual
+ * time.
  *
  * @module
  */
@@ -9,12 +9,12 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { loadProgram } from "../../robots/node/load_program.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
-import { withoutChance } from "../../coordinator/simulator/world/forbid_nondeterminism.ts";
+import { runDeterministicallyAsync } from "../../coordinator/simulator/world/forbid_nondeterminism.ts";
 import { fileSink } from "../../coordinator/workbench/record/message_log.ts";
 import { processHost } from "../../coordinator/workbench/nodes/process_host.ts";
 import {
   test,
-  type Tested,
+  type TestResult,
   type TestOptions,
   testInVirtualTime,
 } from "../../coordinator/workbench/run/run_test.ts";
@@ -25,42 +25,42 @@ import { watchForHangs } from "./hang_watch.ts";
 import { printable } from "../../coordinator/ui/terminal/printable.ts";
 
 export interface TargetRunOptions extends TestOptions {
-  /** Receives what nodes write to stderr. */
+  /** Called with each line that a node writes to stderr. */
   readonly log: (node: string, line: string) => void;
-  /** Where those lines are kept, a file for each node. */
+  /** Directory for per-node stderr logs. */
   readonly logDirectory?: string;
-  /** In virtual time. */
+  /** Called periodically with the virtual time. Not called for real-time runs. */
   readonly progress: (nowNs: number) => void;
 }
 
 export interface Target {
   readonly name: string;
-  /** Only for modules, which run in virtual time. */
+  /** The loaded program for a module, or `undefined` for an executable. */
   readonly program: NodeProgram | undefined;
-  run(options: TargetRunOptions): Promise<Tested>;
+  run(options: TargetRunOptions): Promise<TestResult>;
 }
 
 /**
- * Finds what is to be tested.
+ * Resolves `--bin` or `--module` to a target.
  *
- * @throws UserError when it is not there, or is no node.
+ * @throws UserError if the target is missing or is not a node program.
  */
 export async function targetOf(flags: { bin?: string; module?: string }): Promise<Target> {
   if (flags.module !== undefined) return moduleTarget(flags.module);
   if (flags.bin !== undefined) return programTarget(flags.bin);
   throw new UserError(
-    "cannot test because --bin FILE (a program) or --module FILE (a TypeScript module) must say what: got neither",
+    "either --bin FILE (an executable) or --module FILE (a TypeScript module) is required",
     2,
   );
 }
 
 async function moduleTarget(file: string): Promise<Target> {
-  // stdout is for the verdict, whatever the module prints.
+  // Redirect the module's console output to stderr, since stdout is reserved for the report.
   globalThis.console = new Console(process.stderr);
-  const loaded = await withoutChance(() => loadProgram(file));
+  const loaded = await runDeterministicallyAsync(() => loadProgram(file));
   if (!loaded.ok) {
     if (process.env["HEARSAY_DEBUG"] && loaded.cause !== undefined) console.error(loaded.cause);
-    throw new UserError(`cannot test ${file} because ${loaded.problem}`, 2);
+    throw new UserError(`cannot test ${file}: ${loaded.problem}`, 2);
   }
   const { program } = loaded;
   await warnOfSharedState(file);
@@ -73,9 +73,9 @@ async function moduleTarget(file: string): Promise<Target> {
       try {
         const log = logs.write.bind(logs);
         const acting = hangs.acting.bind(hangs);
-        const phase = (what: string): void => {
-          hangs.arm(what !== "judging");
-          options.watch?.phase?.(what);
+        const phase = (name: string): void => {
+          hangs.arm(name !== "checking");
+          options.watch?.phase?.(name);
         };
         const watch = { ...options.watch, phase };
         return await testInVirtualTime({ ...options, program, log, acting, watch });
@@ -87,16 +87,16 @@ async function moduleTarget(file: string): Promise<Target> {
   };
 }
 
-/** What a module keeps outside its function, at the beginning of a line. */
+/** Matches unindented (module-level) declarations of mutable state. */
 const SHARED_STATE =
   /^(?:export\s+)?(?:let|var)\s+(\w+)|^(?:export\s+)?const\s+(\w+)[^=\n]*=\s*(?:new\s+(?:Map|Set|WeakMap|Array)\b|\[\s*\]|\{\s*\})/m;
 
 async function warnOfSharedState(file: string): Promise<void> {
-  const [, changing, collection] = SHARED_STATE.exec(await readFile(file, "utf8")) ?? [];
-  const name = changing ?? collection;
+  const [, variable, collection] = SHARED_STATE.exec(await readFile(file, "utf8")) ?? [];
+  const name = variable ?? collection;
   if (name === undefined) return;
   process.stderr.write(
-    `hearsay: ${printable(file)} keeps "${name}" outside of its function: all nodes share it, and it survives kills; real processes would not\n`,
+    `hearsay: ${printable(file)} declares "${name}" at module level: unlike with real processes, it is shared by all nodes and survives kills\n`,
   );
 }
 
@@ -109,8 +109,8 @@ function programTarget(bin: string): Target {
       try {
         const { args } = options.plan;
         const { log, logDirectory } = options;
-        const kept = logDirectory === undefined ? {} : { logDirectory };
-        return await test(options, clock, processHost({ clock, bin, args, log, ...kept }));
+        const logOptions = logDirectory === undefined ? {} : { logDirectory };
+        return await test(options, clock, processHost({ clock, bin, args, log, ...logOptions }));
       } finally {
         clock.stop();
       }
@@ -118,7 +118,7 @@ function programTarget(bin: string): Target {
   };
 }
 
-/** What the nodes of a module write to stderr. */
+/** Writes the log output of module nodes to per-node files. */
 class ModuleLogs {
   readonly #options: Pick<TargetRunOptions, "log" | "logDirectory">;
   readonly #sinks = new Map<string, ReturnType<typeof fileSink>>();

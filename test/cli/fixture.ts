@@ -1,5 +1,5 @@
 /**
- * Runs made by hand in the shared Redis, and commands called in this very process.
+ * Helpers that create runs directly in the shared Redis and call CLI commands in-process.
  *
  * @module
  */
@@ -28,10 +28,10 @@ import { freshRun, redisUrl } from "../support/redis.ts";
 
 export const SECRET = "one two three four five six seven eight";
 export const WORDS = splitWords(Buffer.from(SECRET));
-export const codec = secretCodec(WORDS.length);
+const codec = secretCodec(WORDS.length);
 
-/** A run as `hearsay run --hosted 0` leaves it for others. */
-export interface HandmadeRun {
+/** A run without robots, as created by `hearsay run --hosted 0`. */
+export interface TestRun {
   readonly run: RunName;
   readonly store: RunStore;
   readonly leases: Leases;
@@ -44,8 +44,8 @@ export interface RunShape {
   readonly url?: string;
 }
 
-/** Deals {@linkcode SECRET}: robot i of n has the words i, i + n, … */
-export async function makeRun(shape: RunShape = {}): Promise<HandmadeRun> {
+/** Creates a run for {@linkcode SECRET}, assigning the words to robots round-robin. */
+export async function makeRun(shape: RunShape = {}): Promise<TestRun> {
   const { run = freshRun(), robots = 2, url = redisUrl } = shape;
   const store = await openStore(run, url);
   const config: RunConfig = {
@@ -75,12 +75,12 @@ export async function makeRun(shape: RunShape = {}): Promise<HandmadeRun> {
     );
     shares.set(robotId(`r${i + 1}`), encodeUpdate(words));
   }
-  await store.deal(shares);
+  await store.storeShares(shares);
   await store.open();
   return { run, store, leases: new Leases(store.redis, store.keys) };
 }
 
-/** The store of a run, whose client is closed when the test finishes. */
+/** Opens a run's store. The client is closed when the test finishes. */
 export async function openStore(run: RunName, url = redisUrl): Promise<RunStore> {
   const redis = connect(url, { name: "hearsay-test" });
   onTestFinished(() => close(redis));
@@ -92,7 +92,7 @@ export const r1 = robotId("r1");
 export const r2 = robotId("r2");
 export const r3 = robotId("r3");
 
-/** A message with these words, and with the summary of somebody who knows exactly them. */
+/** Builds a message with the given words and a matching summary. */
 export function message(from: RobotId, update: SecretUpdate): Message<SecretSummary, SecretUpdate> {
   const replica = new SecretReplica(from, WORDS.length);
   replica.merge(update, { from, generation: 1, seq: 1 });
@@ -108,7 +108,7 @@ export function message(from: RobotId, update: SecretUpdate): Message<SecretSumm
   };
 }
 
-/** Puts messages into a robot's inbox, in one entry. */
+/** Adds messages to a robot's inbox as a single entry. */
 export async function post(
   { redis, keys }: RunStore,
   to: RobotId,
@@ -121,22 +121,22 @@ export async function post(
   await redis.xadd(keys.inbox(to), "*", ...fields, "body", body);
 }
 
-/** Waits until commands of this process have looked at leases `times` more. */
-export async function looks(times: number): Promise<void> {
-  const look = vi.spyOn(Leases.prototype, "holders");
-  await eventually(() => look.mock.calls.length >= times);
-  look.mockRestore();
+/** Waits until in-process commands have polled the leases another `times` times. */
+export async function waitForLeasePolls(times: number): Promise<void> {
+  const spy = vi.spyOn(Leases.prototype, "holders");
+  await eventually(() => spy.mock.calls.length >= times);
+  spy.mockRestore();
 }
 
-/** What a command said, and its exit code. */
-export interface Said {
+/** The output and exit code of a command. */
+export interface CommandResult {
   readonly code: number;
   readonly stdout: string;
   readonly stderr: string;
 }
 
-/** Runs `hearsay ARGS` in this process, against the shared Redis unless `ARGS` say otherwise. */
-export async function command(...args: string[]): Promise<Said> {
+/** Runs `hearsay ARGS` in this process, using the shared Redis unless `--redis` is given. */
+export async function command(...args: string[]): Promise<CommandResult> {
   let stdout = "";
   let stderr = "";
   const out = vi.spyOn(process.stdout, "write").mockImplementation((text) => {
@@ -159,12 +159,12 @@ export async function command(...args: string[]): Promise<Said> {
   }
 }
 
-/** A function, as the compiler believes that nothing has changed it. */
+/** Reads the exit code through a function to defeat TypeScript's narrowing after the assignment. */
 function exitCode(): number {
   return Number(process.exitCode);
 }
 
-/** A command that must succeed without a complaint; returns its output. */
+/** Runs a command and returns its stdout. Throws if it fails or writes to stderr. */
 export async function output(...args: string[]): Promise<string> {
   const { code, stdout, stderr } = await command(...args);
   if (code !== 0 || stderr !== "") throw new Error(`exit ${code}: ${stderr}`);

@@ -1,6 +1,4 @@
-/**
- * Goal: whatever is typed in a chat is done, or answered with one line that says what is wrong.
- */
+/** Tests the slash commands of `hearsay chat` and their error messages. */
 import { beforeAll, expect, it, onTestFinished } from "vitest";
 
 import { ChatNode } from "../../../apps/chat/chat_node.ts";
@@ -15,11 +13,11 @@ async function shellOf(name: string, ...peers: readonly string[]): Promise<ChatS
   const node = await ChatNode.open({
     open: overUdp({ host: "127.0.0.1", port: 0 }, peers),
     moderator: () => moderator,
-    note: () => {},
-    changed: () => {},
+    onNotice: () => {},
+    onChange: () => {},
   });
   onTestFinished(() => node.close());
-  await node.perform({ kind: "join", name });
+  await node.execute({ kind: "join", name });
   return new ChatShell(node);
 }
 
@@ -29,71 +27,75 @@ beforeAll(() => {
   help = Object.values(CHAT_COMMANDS).map(({ usage }) => usage);
 });
 
-it("explains each command, and refuses others", async () => {
+it("lists every command in /help and reports invalid input", async () => {
   const shell = await shellOf("alice");
-  const lines = await shell.perform("/help");
+  const lines = await shell.execute("/help");
   for (const usage of help) expect(lines.some((line) => line.startsWith(usage))).toBe(true);
   const refused: Readonly<Record<string, string>> = {
-    "/jump": "there is no command /jump: /help shows all of them",
-    "/constructor": "there is no command /constructor: /help shows all of them",
-    "/order up": "use it as: /order causal or arrival or author",
-    "/rewind -1": "use it as: /rewind 10",
-    "/partition bob": 'there is no "bob": /who shows all',
-    "/faults lose 0.3": 'there is no fault "lose": try /faults loss 0.3',
-    "/faults loss 3": "cannot use loss 3: It must be a number from 0 to 1.",
-    "/partition alice": "nobody can be cut off from oneself",
-    "/faults": "there are no faults",
-    " /order": "use it as: /order causal or arrival or author",
-    "/name alice": "your name is alice already",
+    "/jump": "unknown command /jump; see /help",
+    "/constructor": "unknown command /constructor; see /help",
+    "/order up": "usage: /order causal|arrival|author",
+    "/rewind -1": "usage: /rewind N",
+    "/partition bob": 'unknown participant "bob"; see /who',
+    "/faults lose 0.3": 'unknown fault "lose"; try /faults loss 0.3',
+    "/faults loss 3": "invalid loss value 3: Expected a number from 0 to 1.",
+    "/partition alice": "cannot partition a node from itself",
+    "/faults": "no faults are active",
+    " /order": "usage: /order causal|arrival|author",
+    "/name alice": "your name is already alice",
   };
   for (const [line, answer] of Object.entries(refused))
-    expect(await shell.perform(line)).toEqual([answer]);
+    expect(await shell.execute(line)).toEqual([answer]);
   expect(shell.mode).toEqual([]);
 });
 
-it("cuts, heals, rewinds and shows what others lack", async () => {
+it("applies /partition, /faults, /heal and /rewind, and shows missing messages in /who", async () => {
   const alice = await shellOf("alice");
   const bob = await shellOf("bob", alice.node.mesh.status().address);
-  // Bob has said with a heartbeat that he has both.
+  // Wait until Bob's probe reports that he has both join events.
   await eventually(() =>
-    alice.view(9).participants.some(({ label, lacks }) => label === "bob" && lacks?.length === 0),
+    alice
+      .view(9)
+      .participants.some(({ label, missing }) => label === "bob" && missing?.length === 0),
   );
-  expect(await alice.perform("/partition bob")).toEqual([]);
-  await alice.perform("/faults loss 0.5");
-  expect(await alice.perform("/faults")).toEqual(["lose 50 % of messages"]);
-  expect(alice.mode).toEqual(["cut off from bob", "lose 50 % of messages"]);
-  await alice.perform("hello?");
-  await eventually(async () => (await alice.perform("/who")).includes("bob (silent, lacks 1)"));
+  expect(await alice.execute("/partition bob")).toEqual([]);
+  await alice.execute("/faults loss 0.5");
+  expect(await alice.execute("/faults")).toEqual(["drop 50 % of messages"]);
+  expect(alice.mode).toEqual(["partitioned from bob", "drop 50 % of messages"]);
+  await alice.execute("hello?");
+  await eventually(async () =>
+    (await alice.execute("/who")).includes("bob (unreachable, missing 1)"),
+  );
   expect(bob.view(9).rows).toHaveLength(2);
-  await alice.perform("/heal");
+  await alice.execute("/heal");
   expect(alice.mode).toEqual([]);
-  // Until then there may be a gap in its place.
+  // Count events rather than rows, because a gap row may appear first.
   await eventually(() => bob.node.chat.conversation.events.length === 3);
-  await bob.perform("/rewind 1");
-  expect(bob.mode).toEqual(["as it was 1 event ago"]);
+  await bob.execute("/rewind 1");
+  expect(bob.mode).toEqual(["rewound by 1 event"]);
   expect(bob.view(9).rows).toHaveLength(2);
-  await bob.perform("news");
+  await bob.execute("news");
   await eventually(() => bob.node.chat.conversation.events.length === 4);
-  expect(bob.mode).toEqual(["as it was 2 events ago"]);
+  expect(bob.mode).toEqual(["rewound by 2 events"]);
   expect(bob.view(9).rows).toHaveLength(2);
 });
 
-it("cuts off people whose names have spaces", async () => {
+it("/partition accepts names that contain spaces", async () => {
   const alice = await shellOf("alice");
   const { address } = alice.node.mesh.status();
-  // The shorter name stands first.
+  // Join the shorter name first, so that a first-match search would pick the wrong participant.
   for (const [i, name] of ["mary", "mary jane", "bob"].entries()) {
     await shellOf(name, address);
     await eventually(() => alice.view(9).participants.length === i + 2);
   }
-  await alice.perform("/partition mary jane bob");
-  expect(alice.mode).toEqual(["cut off from mary jane, bob"]);
+  await alice.execute("/partition mary jane bob");
+  expect(alice.mode).toEqual(["partitioned from mary jane, bob"]);
 });
 
-it("hears nobody while it is cut off, not even those who come later", async () => {
+it("/partition without names also blocks peers that join later", async () => {
   const alice = await shellOf("alice");
-  await alice.perform("/partition");
-  expect(alice.mode).toEqual(["cut off from everybody"]);
+  await alice.execute("/partition");
+  expect(alice.mode).toEqual(["partitioned from all peers"]);
   const { address } = alice.node.mesh.status();
   const bob = await shellOf("bob", address);
   const carol = await shellOf("carol", address, bob.node.mesh.status().address);

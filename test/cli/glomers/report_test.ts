@@ -1,13 +1,11 @@
-/**
- * Goal: the table is aligned and tells the truth; a failure says what is wrong and how to see it again.
- */
+/** Tests the table, failure details and JSON output of `hearsay glomers`. */
 import { PassThrough } from "node:stream";
 import { WriteStream } from "node:tty";
 import { stripVTControlCharacters } from "node:util";
 import { beforeEach, describe, expect, it, vi } from "vitest";
 
 import type { SeededFlags } from "../../../cli/glomers/report.ts";
-import { goingOn, repeating, reportGlomers } from "../../../cli/glomers/report.ts";
+import { resumeCommand, rerunCommand, reportGlomers } from "../../../cli/glomers/report.ts";
 import { rowsNamed } from "../../../coordinator/workbench/challenges/rows.ts";
 import type {
   SeedResult,
@@ -24,19 +22,19 @@ const FLAGS: SeededFlags = {
   store: "store",
 };
 const FIGURES = { msgsPerOp: 0.890_44, medianMs: 321.4, maxMs: 582, availability: 1 };
-const NOTHING = { msgsPerOp: 0, medianMs: 0.123_4, maxMs: 2, availability: 0.9995 };
+const ECHO_FIGURES = { msgsPerOp: 0, medianMs: 0.123_4, maxMs: 2, availability: 0.9995 };
 
 const good = (seed: string, figures = FIGURES): SeedResult => ({
   seed,
   valid: true,
-  complaint: undefined,
+  problem: undefined,
   figures,
   directory: undefined,
 });
 const bad = (seed: string): SeedResult => ({
   ...good(seed),
   valid: false,
-  complaint: { anomaly: "lost", what: `19 is missing\u001b[2J${"!".repeat(500)}` },
+  problem: { anomaly: "lost", what: `19 is missing\u001b[2J${"!".repeat(500)}` },
   directory: "store/broadcast/x",
 });
 
@@ -54,7 +52,7 @@ function report(
   return String(stream.read());
 }
 
-/** A stream that says of itself that it is a terminal with colours. */
+/** Creates a stream that poses as a color terminal. */
 const terminal = (): PassThrough =>
   Object.assign(new PassThrough(), {
     isTTY: true,
@@ -67,15 +65,15 @@ beforeEach(() => {
   vi.stubEnv("TERM", "xterm-256color");
 });
 
-describe("the table", () => {
-  it("has a line for each row", () => {
+describe("results table", () => {
+  it("prints one aligned line per row", () => {
     const text = report([
-      result("1", 1, good("7", NOTHING)),
+      result("1", 1, good("7", ECHO_FIGURES)),
       { ...result("3d", 1, good("7")), faults: "partition, 10 % loss" },
     ]);
     expect(text).toBe(
       [
-        "2 rows in real time, seed 7, judged compat",
+        "2 rows in real time, seed 7, compat checks",
         "challenge                          verdict  msgs/op  median ms  max ms  available  faults",
         "1          echo                    valid          0       0.12       2    99.95 %",
         "3d         broadcast, efficient I  valid     0.8904        321     582      100 %  partition, 10 % loss",
@@ -86,48 +84,48 @@ describe("the table", () => {
     );
   });
 
-  it("counts seeds when there are several", () => {
+  it("shows the number of passing seeds when there are several", () => {
     const flags = { ...FLAGS, seeds: 2, virtual: true, strict: true };
     const text = report([result("1", 2, good("7"), bad("8"))], flags);
-    expect(text).toMatch(/^1 row in virtual time, seeds 7 to 8, judged strict\n/);
+    expect(text).toMatch(/^1 row in virtual time, seeds 7 to 8, strict checks\n/);
     expect(text).toMatch(/^1 +echo +invalid +1\/2 /m);
-    expect(text).toContain("Each figure is the worst of its row's seeds.");
+    expect(text).toContain("Each metric is the worst value across the row's seeds.");
   });
 
-  it("has colours only on a terminal, and they have no width", () => {
+  it("uses color only on a terminal, without affecting alignment", () => {
     const rows = [result("1", 1, good("7")), result("2", 1, bad("7")), result("3a", 1)];
     const plain = report(rows);
-    const coloured = report(rows, FLAGS, terminal());
+    const colored = report(rows, FLAGS, terminal());
     expect(plain).not.toContain("\u001b");
-    expect(coloured).toContain("\u001b[32mvalid\u001b[39m");
-    expect(coloured).toContain("\u001b[31minvalid\u001b[39m");
-    expect(coloured).toContain("\u001b[33mnot run\u001b[39m");
-    expect(stripVTControlCharacters(coloured)).toBe(plain);
+    expect(colored).toContain("\u001b[32mvalid\u001b[39m");
+    expect(colored).toContain("\u001b[31minvalid\u001b[39m");
+    expect(colored).toContain("\u001b[33mnot run\u001b[39m");
+    expect(stripVTControlCharacters(colored)).toBe(plain);
   });
 });
 
-describe("a failure", () => {
-  it("tells the first complaint, without what a terminal would obey, and how to repeat it", () => {
+describe("failure details", () => {
+  it("shows the first problem without escape sequences, and a command to reproduce it", () => {
     const flags = { ...FLAGS, seeds: 3, virtual: true };
     const text = report([result("3d", 3, good("7"), bad("8"), bad("9"))], flags);
     const lines = text.split("\n\n")[1]!.split("\n");
     expect(lines[0]).toMatch(/^3d, seed 8: lost: 19 is missing!+…$/);
     expect(lines[0]!.length).toBeLessThan(230);
     expect(lines.slice(1)).toEqual([
-      "  again: npx hearsay glomers --only 3d --seed 8 --virtual",
+      "  rerun: npx hearsay glomers --only 3d --seed 8 --virtual",
       "  files: store/broadcast/x",
       "0 of 1 row passed",
       "",
     ]);
   });
 
-  it("is a program that is missing, and names it", () => {
-    const text = report([{ ...result("3d", 1), missing: "broadcast-hub is not there" }]);
+  it("names a missing program", () => {
+    const text = report([{ ...result("3d", 1), missing: "broadcast-hub is not registered" }]);
     expect(text).toMatch(/^3d +broadcast, efficient I +missing +-/m);
-    expect(text).toContain("\n3d: broadcast-hub is not there\n0 of 1 row passed\n");
+    expect(text).toContain("\n3d: broadcast-hub is not registered\n0 of 1 row passed\n");
   });
 
-  it("is repeated with all that was asked for", () => {
+  it("includes all relevant flags in the rerun command", () => {
     const flags = {
       ...FLAGS,
       seeds: 20,
@@ -138,28 +136,28 @@ describe("a failure", () => {
       loss: 0.1,
       duplicate: 0.2,
     };
-    expect(repeating(flags, { id: "4" }, "9")).toBe(
+    expect(rerunCommand(flags, { id: "4" }, "9")).toBe(
       "npx hearsay glomers --only 4 --seed 9 --virtual --strict --nemesis kill,pause --nemesis-interval 2 --loss 0.1 --duplicate 0.2",
     );
-    expect(repeating({ ...FLAGS, delivery: "exact" }, { id: "3d" }, "9")).toBe(
+    expect(rerunCommand({ ...FLAGS, delivery: "exact" }, { id: "3d" }, "9")).toBe(
       "npx hearsay glomers --only 3d --seed 9 --delivery exact",
     );
   });
 });
 
-describe("goingOn()", () => {
-  it("runs the rows that did not come to their end", () => {
+describe("resumeCommand()", () => {
+  it("selects only the unfinished rows", () => {
     const flags = { ...FLAGS, seeds: 2, virtual: true };
     const rows = [result("1", 2, good("7"), good("8")), result("2", 2, good("7")), result("3a", 2)];
-    expect(goingOn(rows, flags)).toBe(
+    expect(resumeCommand(rows, flags)).toBe(
       "npx hearsay glomers --only 2,3a --seed 7 --virtual --seeds 2",
     );
-    expect(goingOn(rows.slice(0, 1), flags)).toBe(undefined);
+    expect(resumeCommand(rows.slice(0, 1), flags)).toBe(undefined);
   });
 });
 
 describe("--json", () => {
-  it("is one object with the same truth", () => {
+  it("prints the results as one JSON object", () => {
     const flags = { ...FLAGS, seeds: 2, json: true };
     const rows = [result("1", 2, good("7"), bad("8")), { ...result("2", 2), missing: "gone" }];
     const parsed: unknown = JSON.parse(report(rows, flags));

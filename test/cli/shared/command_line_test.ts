@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 
 import { commandLine } from "../../../cli/shared/shared_options.ts";
 
-function made(...args: string[]): Command {
+function parseArgs(...args: string[]): Command {
   return new Command("sim")
     .addOption(new Option("--robots <n>", "").argParser(Number).default(10))
     .addOption(new Option("--seeds <range>", "").argParser((text) => ({ text })))
@@ -22,6 +22,6 @@ test.for([
   [["--seeds", "1..9", "--swarm"], { seeds: undefined }, "hearsay sim --swarm"],
   [["--seed", "it's a $X"], {}, `hearsay sim --seed 'it'\\''s a $X'`],
   [["--seed", ""], {}, "hearsay sim --seed ''"],
-] as const)("%j with %j is %s", ([args, changed, expected]) => {
-  expect(commandLine(made(...args), changed)).toBe(expected);
+] as const)("formats arguments %j with overrides %j as %s", ([args, changed, expected]) => {
+  expect(commandLine(parseArgs(...args), changed)).toBe(expected);
 });

@@ -1,6 +1,4 @@
-/**
- * Goal: an address is taken as people write it.
- */
+/** Tests parsing of host:port addresses. */
 import { expect, test } from "vitest";
 
 import { address } from "../../../cli/shared/values.ts";
@@ -9,10 +7,10 @@ test.each([
   ["localhost:8081", "localhost", 8081],
   ["[::1]:0", "::1", 0],
   [":8081", "", 8081],
-])("%s", (text, host, port) => {
+])("parses %s", (text, host, port) => {
   expect(address(text)).toEqual({ host, port });
 });
 
-test.each(["localhost", "localhost:", "localhost:65536", "localhost:x"])("%s is none", (text) => {
-  expect(() => address(text)).toThrow("It must be host:port.");
+test.each(["localhost", "localhost:", "localhost:65536", "localhost:x"])("rejects %s", (text) => {
+  expect(() => address(text)).toThrow("Expected host:port.");
 });

@@ -1,5 +1,6 @@
 /**
- * `hearsay sim`, called in this process, with real threads and a fake simulator where a test wants one.
+ * Helpers that run `hearsay sim` in-process, with real worker threads and an optional fake
+ * simulator.
  *
  * @module
  */
@@ -18,8 +19,8 @@ import {
   script,
 } from "../../coordinator/simulator/experiment/fake_simulator.ts";
 
-/** What a command said, and its exit code. */
-export interface Said {
+/** Output and exit code of a command. */
+export interface CommandResult {
   readonly code: number;
   readonly stdout: string;
   readonly stderr: string;
@@ -29,21 +30,21 @@ export interface Said {
 export async function sim(
   args: readonly string[],
   environment: SimEnvironment = {},
-): Promise<Said> {
-  const said = { stdout: "", stderr: "" };
+): Promise<CommandResult> {
+  const output = { stdout: "", stderr: "" };
   const spies = (["stdout", "stderr"] as const).map((name) =>
     vi.spyOn(process[name], "write").mockImplementation((text) => {
-      said[name] += text.toString();
+      output[name] += text.toString();
       return true;
     }),
   );
   const before = process.exitCode;
   try {
     await simCommand(environment).exitOverride().parseAsync(args, { from: "user" });
-    return { ...said, code: Number(process.exitCode) };
+    return { ...output, code: Number(process.exitCode) };
   } catch (error) {
     if (!(error instanceof UserError)) throw error;
-    return { ...said, stderr: `${said.stderr}${error.message}\n`, code: error.exitCode };
+    return { ...output, stderr: `${output.stderr}${error.message}\n`, code: error.exitCode };
   } finally {
     process.exitCode = before;
     for (const spy of spies) spy.mockRestore();
@@ -52,7 +53,7 @@ export async function sim(
 
 export const fake: SimEnvironment = { simulator: FAKE_SIMULATOR };
 
-/** A file with this content. */
+/** Writes a temporary file and returns its path. */
 export function fileWith(content: string): string {
   const path = join(tempDirectory(), "file.json");
   writeFileSync(path, content);
@@ -63,7 +64,7 @@ export function planFile(plan: FaultPlan): string {
   return fileWith(JSON.stringify(plan));
 }
 
-/** Flags that make the fake simulator do what `content` says. */
+/** Returns the flags that pass a script to the fake simulator. */
 export function scripted(
   content: Script,
   rules: FaultPlan["rules"] = [{ kind: "loss", rate: 0.5 }],
@@ -71,7 +72,7 @@ export function scripted(
   return ["--faults", planFile({ seed: script(content), rules })];
 }
 
-/** Works in a fresh folder, where `runs` is put. */
+/** Changes to a temporary directory for the rest of the test. */
 export function inFreshDirectory(): string {
   const before = process.cwd();
   const directory = tempDirectory();

@@ -1,6 +1,4 @@
-/**
- * Goal: a replay file shows a failure again, and says whether it is the same; rounds of many robots.
- */
+/** Tests `hearsay sim --replay` and `--model vector`. */
 import { describe, expect, test } from "vitest";
 
 import { replayText } from "../../../coordinator/simulator/experiment/replay_file.ts";
@@ -9,23 +7,35 @@ import { DEFAULT_SCENARIO, type Scenario } from "../../../coordinator/simulator/
 import { simulate } from "../../../coordinator/simulator/world/simulate.ts";
 import { fileWith, planFile, sim } from "./fixture.ts";
 
-describe("a replay", () => {
+describe("--replay", () => {
   const scenario = { ...DEFAULT_SCENARIO, robots: 3, words: 4, convergenceRoundsMax: 60 };
   const violation = { checker: "fake", atMs: 2, robot: 1, what: "bad" };
 
-  test("says that nothing came again, when nothing does", async () => {
+  test("exits with code 0 and reports the mismatch if the violation is not reproduced", async () => {
     const path = fileWith(
       replayText(SCENARIO_REPLAY, { scenario, violation, trace: "0123456789abcdef" }),
     );
     const { code, stdout } = await sim(["--replay", path]);
     expect(code).toBe(0);
     expect(stdout).toMatch(
-      /^the trace is another one: [0-9a-f]{16} instead of 0123456789abcdef \(the program has changed\)$/m,
+      /^trace differs from the recording: [0-9a-f]{16} instead of 0123456789abcdef \(the code has changed\)$/m,
     );
-    expect(stdout).toMatch(/^the violation did not come again: fake at 2 ms, r2: bad$/m);
+    expect(stdout).toMatch(/^violation not reproduced: fake at 2 ms, r2: bad$/m);
   });
 
-  test("is JSON lines on request", async () => {
+  test("recognizes a recorded violation whose message has since been reworded", async () => {
+    const failing = { ...scenario, robots: 50, words: 50, convergenceRoundsMax: 1 };
+    const { traceHash: trace, violations } = simulate(failing);
+    const recorded = {
+      scenario: failing,
+      violation: { ...violations[0]!, what: "old text" },
+      trace,
+    };
+    const { stdout } = await sim(["--replay", fileWith(replayText(SCENARIO_REPLAY, recorded))]);
+    expect(stdout).toMatch(/^violation reproduced: /m);
+  });
+
+  test("prints JSON lines with --json", async () => {
     const { traceHash } = simulate(scenario);
     const path = fileWith(replayText(SCENARIO_REPLAY, { scenario, violation, trace: traceHash }));
     const { stdout } = await sim(["--replay", path, "--json"]);
@@ -40,10 +50,10 @@ describe("a replay", () => {
   });
 
   test.for([
-    ["{", /file.json: it is not JSON/],
+    ["{", /file.json: invalid JSON/],
     ["{}", /file.json: version must be 2/],
-    [`{"version":2,"kind":"test"}`, /file.json: it is one for hearsay test --replay$/m],
-  ] as const)("of a file with %s is refused", async ([content, problem]) => {
+    [`{"version":2,"kind":"test"}`, /file.json: this file is for hearsay test --replay$/m],
+  ] as const)("rejects the invalid replay file %s", async ([content, problem]) => {
     const { code, stdout, stderr } = await sim(["--replay", fileWith(content)]);
     expect({ code, stdout }).toEqual({ code: 2, stdout: "" });
     expect(stderr).toMatch(problem);
@@ -51,22 +61,25 @@ describe("a replay", () => {
 });
 
 test.for([
-  [{ skippedTicks: [{ robot: 99, tick: 0 }] }, /there is no robot r100: there are r1 to r10$/],
-  [{ plan: { rules: [{ kind: "mute", robots: ["r99"] }] } }, /there is no robot r99/],
-  [{ robots: 1_000_000 }, /needs some 2.2 GB: there are 1.0 GB/],
-] as const)("a replay is held to what flags are held to: %j", async ([changed, problem]) => {
-  const scenario = { ...DEFAULT_SCENARIO, ...changed } as Scenario;
-  const violation = { checker: "fake", atMs: 2, robot: 1, what: "bad" };
-  const path = fileWith(
-    replayText(SCENARIO_REPLAY, { scenario, violation, trace: "0123456789abcdef" }),
-  );
-  const { code, stdout, stderr } = await sim(["--replay", path], { memoryBytes: 1e9 });
-  expect({ code, stdout }).toEqual({ code: 2, stdout: "" });
-  expect(stderr.trimEnd()).toMatch(problem);
-});
+  [{ skippedTicks: [{ robot: 99, tick: 0 }] }, /unknown robot r100, expected r1 to r10$/],
+  [{ plan: { rules: [{ kind: "mute", robots: ["r99"] }] } }, /unknown robot r99/],
+  [{ robots: 1_000_000 }, /about 2.2 GB needed, 1.0 GB available/],
+] as const)(
+  "validates a replayed scenario like command-line flags: %j",
+  async ([changed, problem]) => {
+    const scenario = { ...DEFAULT_SCENARIO, ...changed } as Scenario;
+    const violation = { checker: "fake", atMs: 2, robot: 1, what: "bad" };
+    const path = fileWith(
+      replayText(SCENARIO_REPLAY, { scenario, violation, trace: "0123456789abcdef" }),
+    );
+    const { code, stdout, stderr } = await sim(["--replay", path], { memoryBytes: 1e9 });
+    expect({ code, stdout }).toEqual({ code: 2, stdout: "" });
+    expect(stderr.trimEnd()).toMatch(problem);
+  },
+);
 
 describe("--model vector", () => {
-  test("says rounds and messages, in words and as JSON", async () => {
+  test("reports the same run as text and as JSON", async () => {
     const args = ["--model", "vector", "--robots", "500", "--words", "3"];
     const { code, stdout } = await sim(args);
     expect(code).toBe(0);
@@ -82,17 +95,17 @@ describe("--model vector", () => {
     expect(stdout).toContain(`trace       ${String(json["traceHash"])}\n`);
   });
 
-  test("takes loss, of all messages or of those with words", async () => {
-    const calm = await roundsWith();
+  test("needs more rounds with update loss, and more still with loss of all messages", async () => {
+    const lossless = await roundsWith();
     const plan = planFile({ rules: [{ kind: "loss", rate: 0.5, carrying: "update" }] });
     const updates = await roundsWith("--faults", plan);
     const all = await roundsWith("--loss", "0.5");
-    expect(updates).toBeGreaterThan(calm);
+    expect(updates).toBeGreaterThan(lossless);
     expect(all).toBeGreaterThan(updates);
   });
 });
 
-/** Rounds of 500 robots with these flags. */
+/** Returns the rounds to convergence for 500 robots with these flags. */
 async function roundsWith(...args: string[]): Promise<number> {
   const { stdout } = await sim(["--model", "vector", "--robots", "500", "--json", ...args]);
   return (JSON.parse(stdout) as { rounds: { median: number } }).rounds.median;

@@ -4,20 +4,20 @@ import { runKeys, type RunName } from "../../../robots/redis/keys.ts";
 import type { RunStore } from "../../../robots/redis/run_store.ts";
 import { eventually } from "../../support/eventually.ts";
 import { freshRun } from "../../support/redis.ts";
-import { command, looks, makeRun, openStore, output, r1 } from "../fixture.ts";
+import { command, waitForLeasePolls, makeRun, openStore, output, r1 } from "../fixture.ts";
 
-/** A key of each kind that a run may have, `many` inboxes among them. */
-async function fill({ redis }: RunStore, run: RunName, many: number): Promise<string[]> {
+/** Creates sample keys of each kind for a run, including `inboxCount` inboxes. */
+async function fill({ redis }: RunStore, run: RunName, inboxCount: number): Promise<string[]> {
   const keys = runKeys(run);
   const names = [keys.run, keys.events, `${keys.bull}:ticks-x:meta`, `${keys.bull}:supervision:1`];
-  for (let i = 0; i < many; i++) names.push(keys.inbox(`r${i}` as typeof r1));
+  for (let i = 0; i < inboxCount; i++) names.push(keys.inbox(`r${i}` as typeof r1));
   const pipeline = redis.pipeline();
   for (const name of names) pipeline.hset(name, "field", "value");
   await pipeline.exec();
   return names;
 }
 
-test("removes every key of the run, many thousands too, and says how many", async () => {
+test("deletes thousands of keys and prints the count", async () => {
   const run = freshRun();
   const store = await openStore(run);
   const names = await fill(store, run, 5000);
@@ -25,7 +25,7 @@ test("removes every key of the run, many thousands too, and says how many", asyn
   expect(await store.redis.exists(...names)).toBe(0);
 });
 
-test("removes nothing else: neither longer nor shorter names, nor other prefixes", async () => {
+test("keeps the keys of similarly named runs and other prefixes", async () => {
   const run = freshRun();
   const store = await openStore(run);
   const parent = run.slice(0, -1);
@@ -46,7 +46,7 @@ test("removes nothing else: neither longer nor shorter names, nor other prefixes
   await store.redis.unlink(...kept, ...foreign);
 });
 
-test("does not take a dot for any character", async () => {
+test("does not treat a dot in the run name as a wildcard", async () => {
   const run = `${freshRun()}.1` as RunName;
   const other = run.replace(".1", "x1") as RunName;
   const store = await openStore(run);
@@ -57,12 +57,12 @@ test("does not take a dot for any character", async () => {
   await store.redis.unlink(...kept);
 });
 
-test("refuses while robots live, and removes nothing", async () => {
+test("fails without deleting anything while robots are running", async () => {
   const { run, store, leases } = await makeRun();
   await leases.acquire(r1, "box/1");
   const { code, stdout, stderr } = await command("clean", run);
   expect(stderr).toBe(
-    `hearsay: cannot clean ${run} because it must have ended: it is running and has r1 (box/1); stop it with hearsay stop ${run}, or give --force\n`,
+    `hearsay: cannot clean ${run}: the run is still running with robots r1 (box/1); stop it with hearsay stop ${run}, or pass --force\n`,
   );
   expect({ code, stdout }).toEqual({ code: 1, stdout: "" });
   expect((await store.describe())?.state).toBe("running");
@@ -72,28 +72,28 @@ test("refuses while robots live, and removes nothing", async () => {
 test("--force stops the run first and waits for its robots", async () => {
   const { run, store, leases } = await makeRun();
   await leases.acquire(r1, "box/1");
-  const said = command("clean", run, "--force");
+  const result = command("clean", run, "--force");
   await eventually(async () => (await store.describe())?.state === "stopped");
-  await looks(3);
+  await waitForLeasePolls(3);
   expect(await store.share(r1)).toBeDefined();
   await leases.release(r1, "box/1");
-  expect((await said).stdout).toMatch(/^removed \d+ keys of/);
+  expect((await result).stdout).toMatch(/^removed \d+ keys of/);
   expect(await store.redis.keys(`*${run}*`)).toEqual([]);
 });
 
-test("waits for the last leases of a run that has ended", async () => {
+test("waits for the remaining leases of a finished run", async () => {
   const { run, store, leases } = await makeRun();
   await leases.acquire(r1, "box/1");
   await store.end("won");
-  const said = command("clean", run);
-  await looks(3);
+  const result = command("clean", run);
+  await waitForLeasePolls(3);
   expect(await store.share(r1)).toBeDefined();
   await leases.release(r1, "box/1");
-  expect(await said).toMatchObject({ code: 0, stderr: "" });
+  expect(await result).toMatchObject({ code: 0, stderr: "" });
   expect(await store.redis.keys(`*${run}*`)).toEqual([]);
 });
 
-test("cleans a run that began and that nobody runs", async () => {
+test("cleans an active run that has no running robots", async () => {
   const { run, store } = await makeRun();
   expect((await command("clean", run)).code).toBe(0);
   expect(await store.describe()).toBeUndefined();

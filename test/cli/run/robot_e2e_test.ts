@@ -1,13 +1,10 @@
-/**
- * Goal: one `hearsay robot` is a full member of a run, whatever happens to it and around it. Real
- * processes, as the containers of docker-compose.yml would run them.
- */
+/** Tests `hearsay robot` as real processes, the way the containers in docker-compose.yml run it. */
 import { once } from "node:events";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 
-import { everyEntry } from "../../../robots/redis/scan_stream.ts";
+import { scanEntries } from "../../../robots/redis/scan_stream.ts";
 import { RENEW_MS } from "../../../coordinator/run/host/leases.ts";
 import { entryTimeMs } from "../../../robots/redis/redis_clock.ts";
 import type { RunStore } from "../../../robots/redis/run_store.ts";
@@ -19,7 +16,7 @@ import { tempDirectory, hearsay, type Running, startHearsay } from "../../suppor
 import { freshRun, redisUrl, startRedis } from "../../support/redis.ts";
 import { command, makeRun, message, post, r1, r2, SECRET } from "../fixture.ts";
 
-/** So quiet that nobody wins before the test has seen what it wants to see. */
+/** A quiet period long enough that no robot wins during the test. */
 const NEVER_QUIET = { quietMs: 3_600_000 };
 
 function startRobot(run: string, ...more: string[]): Running {
@@ -33,14 +30,14 @@ async function rosterOf(store: RunStore, robot: RobotId): Promise<RosterEntry | 
 
 async function eventsOf({ redis, keys }: RunStore): Promise<HearsayEvent[]> {
   const events: HearsayEvent[] = [];
-  for await (const { id, fields } of everyEntry(redis, keys.events)) {
+  for await (const { id, fields } of scanEntries(redis, keys.events)) {
     events.push(decodeEvent(fields.get("body")!, entryTimeMs(id))!);
   }
   return events;
 }
 
-/** Waits until `robot` lives in `process`. */
-async function generationsIn(store: RunStore, robot: RobotId, { pid }: Running): Promise<void> {
+/** Waits until `robot` has started in the given process. */
+async function waitForStart(store: RunStore, robot: RobotId, { pid }: Running): Promise<void> {
   await eventually(async () => {
     const started = (await eventsOf(store)).some(
       (event) => event.kind === "started" && event.robot === robot,
@@ -50,12 +47,12 @@ async function generationsIn(store: RunStore, robot: RobotId, { pid }: Running):
 }
 
 async function killHard({ process: child }: Running): Promise<void> {
-  const gone = once(child, "exit");
+  const exited = once(child, "exit");
   child.kill("SIGKILL");
-  await gone;
+  await exited;
 }
 
-test("robots that come one by one reconstruct the secret and end with the run", async () => {
+test("standalone robots reconstruct the secret and exit when the run ends", async () => {
   const { run, store } = await makeRun({ robots: 2 });
   const dir = tempDirectory();
   const robots = [1, 2].map(() => startHearsay(["robot", run, "--dir", dir, "--redis", redisUrl]));
@@ -67,7 +64,7 @@ test("robots that come one by one reconstruct the secret and end with the run", 
   expect((await rosterOf(store, r2))?.state).toBe("stopped");
 });
 
-test("ticks by timer need no BullMQ", async () => {
+test("timer ticks create no BullMQ keys", async () => {
   const { run, store } = await makeRun({ robots: 1, config: { ticks: "timer", gossipMs: 2 } });
   const { code } = await startRobot(run).finished;
   expect(code).toBe(0);
@@ -75,10 +72,10 @@ test("ticks by timer need no BullMQ", async () => {
   expect(await store.redis.keys(`${store.keys.bull}:*`)).toEqual([]);
 });
 
-test("SIGTERM ends it cleanly and frees its place", async () => {
+test("exits cleanly and releases its slot on SIGTERM", async () => {
   const { run, store, leases } = await makeRun({ config: NEVER_QUIET });
   const robot = startRobot(run);
-  await generationsIn(store, r1, robot);
+  await waitForStart(store, r1, robot);
   robot.process.kill("SIGTERM");
   expect((await robot.finished).code).toBe(0);
   expect((await leases.holders([r1])).get(r1)).toBeUndefined();
@@ -86,13 +83,13 @@ test("SIGTERM ends it cleanly and frees its place", async () => {
   expect((await eventsOf(store)).at(-1)).toMatchObject({ kind: "stopped", robot: "r1" });
 });
 
-test("after kill -9 the next one takes its place in a new life, with its share", async () => {
+test("takes over the slot and share of a killed local robot as a new generation", async () => {
   const { run, store } = await makeRun({ robots: 2, config: NEVER_QUIET });
   const first = startRobot(run, "--host-name", "box");
-  await generationsIn(store, r1, first);
+  await waitForStart(store, r1, first);
   await killHard(first);
   const second = startRobot(run, "--host-name", "box");
-  await generationsIn(store, r1, second);
+  await waitForStart(store, r1, second);
   expect(await rosterOf(store, r1)).toEqual({
     host: "box",
     pid: second.pid,
@@ -111,22 +108,22 @@ test("after kill -9 the next one takes its place in a new life, with its share",
   );
 });
 
-test("after the death of a machine another one takes its place when its lease runs out", async () => {
+test("takes over the slot of a dead remote robot once its lease expires", async () => {
   const { run, store } = await makeRun({ robots: 1, config: NEVER_QUIET });
   const first = startRobot(run, "--host-name", "box-a");
-  await generationsIn(store, r1, first);
+  await waitForStart(store, r1, first);
   await killHard(first);
   const second = startRobot(run, "--host-name", "box-b");
-  await generationsIn(store, r1, second);
-  expect(await store.places()).toEqual(["r1"]);
+  await waitForStart(store, r1, second);
+  expect(await store.slots()).toEqual(["r1"]);
 });
 
-test("joins with an empty share when every place is kept, and learns it all", async () => {
+test("joins with an empty share when all slots are held, and converges", async () => {
   const { run, store } = await makeRun({ robots: 1, config: NEVER_QUIET });
   const first = startRobot(run);
-  await generationsIn(store, r1, first);
+  await waitForStart(store, r1, first);
   const second = startRobot(run);
-  await generationsIn(store, r2, second);
+  await waitForStart(store, r2, second);
   await eventually(async () =>
     (await eventsOf(store)).some(({ robot, kind }) => robot === "r2" && kind === "converged"),
   );
@@ -137,26 +134,26 @@ test("joins with an empty share when every place is kept, and learns it all", as
   expect(await store.share(r2)).toBeUndefined();
 });
 
-test("ends at once when another process holds its lease", async () => {
+test("exits immediately when another process takes its lease", async () => {
   const { run, store } = await makeRun({ config: NEVER_QUIET });
   const robot = startRobot(run);
-  await generationsIn(store, r1, robot);
+  await waitForStart(store, r1, robot);
   await store.redis.set(store.keys.lease(r1), "thief/1");
   const { code, stderr } = await robot.finished;
   expect(code).toBe(1);
-  expect(stderr).toContain(`hearsay: r1 of ${run} is run by thief/1 now\n`);
+  expect(stderr).toContain(`hearsay: r1 of ${run} was taken over by thief/1\n`);
   expect(await store.redis.get(store.keys.lease(r1))).toBe("thief/1");
   expect(await rosterOf(store, r1)).toMatchObject({ state: "running" });
 });
 
-test("obeys hearsay kill, and only for itself", async () => {
+test("hearsay kill terminates only the targeted robot", async () => {
   const { run, store } = await makeRun({ robots: 2, config: NEVER_QUIET });
   const [first, second] = [startRobot(run, "--robot", "r1"), startRobot(run, "--robot", "r2")];
-  await Promise.all([generationsIn(store, r1, first), generationsIn(store, r2, second)]);
+  await Promise.all([waitForStart(store, r1, first), waitForStart(store, r2, second)]);
   const { code, stdout, stderr } = await command("kill", run, "r1");
   expect(stderr).toBe("");
   expect(stdout).toMatch(
-    new RegExp(`^killed r1 \\(process ${first.pid} on .+, life 1\\); no process runs it now\n$`),
+    new RegExp(`^killed r1 \\(process ${first.pid} on .+, generation 1\\); not restarted\n$`),
   );
   expect(code).toBe(0);
   await first.finished;
@@ -167,10 +164,10 @@ test("obeys hearsay kill, and only for itself", async () => {
   await eventually(async () => (await eventsOf(store)).some(isLaterTick));
 });
 
-test("a violated invariant ends it with exit code 70 and leaves the evidence", async () => {
+test("exits with code 70 and quarantines the message on an invariant violation", async () => {
   const { run, store, leases } = await makeRun({ config: NEVER_QUIET });
   const robot = startRobot(run, "--robot", "r1");
-  await generationsIn(store, r1, robot);
+  await waitForStart(store, r1, robot);
   await post(store, r1, [message(r2, [{ index: 0, value: Buffer.from("forged ") }])]);
   expect((await robot.finished).code).toBe(70);
   expect((await leases.holders([r1])).get(r1)).toBeUndefined();
@@ -180,16 +177,16 @@ test("a violated invariant ends it with exit code 70 and leaves the evidence", a
   expect(evidence.stdout).toMatch(/a word must never change/);
 });
 
-test("waits for a run that begins after it", async () => {
+test("--wait-ms waits for the run to be created", async () => {
   const run = freshRun();
   const robot = startRobot(run, "--wait-ms", "60000");
-  await eventually(() => robot.stderr().includes(`there is no run ${run}`));
+  await eventually(() => robot.stderr().includes(`run ${run} not found`));
   const { store } = await makeRun({ run, robots: 1 });
   expect((await robot.finished).code).toBe(0);
   expect((await store.describe())?.state).toBe("won");
 });
 
-test("waits for a Redis that starts after it", async () => {
+test("--wait-ms waits for Redis to start", async () => {
   const run = freshRun();
   const { port, stop } = await startRedis();
   await stop();
@@ -201,34 +198,34 @@ test("waits for a Redis that starts after it", async () => {
   expect((await robot.finished).code).toBe(0);
 });
 
-test("SIGTERM ends the wait for a run", async () => {
+test("exits cleanly on SIGTERM while waiting for a run", async () => {
   const robot = startRobot(freshRun(), "--wait-ms", "3600000");
   await eventually(() => robot.stderr().includes("robot-waiting"));
   robot.process.kill("SIGTERM");
   expect((await robot.finished).code).toBe(0);
 });
 
-describe("a place that cannot be had", () => {
-  test("because another keeps it", async () => {
+describe("--robot", () => {
+  test("fails when another process holds the slot", async () => {
     const { run, store } = await makeRun();
-    // It must not expire, however long the command takes to start.
+    // Set the lease without a TTL, so that it cannot expire while the command starts.
     await store.redis.set(store.keys.lease(r1), "there/1");
     expect(await command("robot", run, "--robot", "r1")).toEqual({
       code: 1,
       stdout: "",
-      stderr: `hearsay: cannot run r1 of ${run} because it is run by there/1\n`,
+      stderr: `hearsay: cannot run r1 of ${run}: the slot is held by there/1\n`,
     });
   });
 
-  test("because there is none of that name", async () => {
+  test("fails when the slot does not exist", async () => {
     const { run } = await makeRun();
     expect((await command("robot", run, "--robot", "r9")).stderr).toBe(
-      `hearsay: cannot run r9: run ${run} has no robot r9, it has r1, r2\n`,
+      `hearsay: cannot run r9: run ${run} has no robot r9 (robots: r1, r2)\n`,
     );
   });
 });
 
-test("has nothing to do in a run that has ended", async () => {
+test("exits without joining when the run has ended", async () => {
   const { run, store } = await makeRun();
   await store.end("won");
   const { code } = await command("robot", run, "--log-level", "silent");
@@ -236,12 +233,12 @@ test("has nothing to do in a run that has ended", async () => {
   expect(await store.roster()).toEqual(new Map());
 });
 
-test("tells a Redis that has lost its memory who it is", async () => {
+test("restores its roster entry, lease, share and generation after Redis loses its data", async () => {
   const { url } = await startRedis();
   const { run, store, leases } = await makeRun({ url, config: NEVER_QUIET });
   await store.nextGeneration(r1, 4);
   const robot = startRobot(run, "--redis", url);
-  await generationsIn(store, r1, robot);
+  await waitForStart(store, r1, robot);
   await store.redis.flushall();
   await eventually(async () => (await rosterOf(store, r1))?.pid === robot.pid);
   await eventually(async () => (await leases.holders([r1])).get(r1) !== undefined);

@@ -1,7 +1,4 @@
-/**
- * Goal: `hearsay glomers` runs rows in real and in virtual time, says what came of them, and exits with
- * the truth.
- */
+/** Tests `hearsay glomers` in real and virtual time, including its output and exit codes. */
 import { randomUUID } from "node:crypto";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -12,7 +9,7 @@ import { Matrix, type Programs } from "../../../cli/glomers/matrix.ts";
 import type { Challenge } from "../../../coordinator/workbench/challenges/challenge.ts";
 import type { ChallengeResult } from "../../../coordinator/workbench/challenges/challenge_result.ts";
 import type { RobotProgress } from "../../../coordinator/ui/terminal/progress.ts";
-import { named } from "../../../apps/glomers/programs.ts";
+import { defineProgram } from "../../../apps/glomers/programs.ts";
 import type { NodeProgram } from "../../../robots/node/node.ts";
 import { eventually } from "../../support/eventually.ts";
 import { tempDirectory, hearsay, startHearsay } from "../../support/hearsay.ts";
@@ -20,11 +17,11 @@ import { tempDirectory, hearsay, startHearsay } from "../../support/hearsay.ts";
 const NODES = join(import.meta.dirname, "../../workbench");
 
 const node = (file: string): Programs[string] =>
-  named(file, () => import(join(NODES, file)) as Promise<{ default: NodeProgram }>);
+  defineProgram(file, () => import(join(NODES, file)) as Promise<{ default: NodeProgram }>);
 
 const PROGRAMS: Programs = {
-  echo: node("right/echo.ts"),
-  broadcast: node("right/broadcast.ts"),
+  echo: node("correct/echo.ts"),
+  broadcast: node("correct/broadcast.ts"),
   forgetful: node("broken/broadcast_no_retry.ts"),
   torn: node("broken/nothing.ts"),
 };
@@ -46,18 +43,18 @@ const BROADCAST: Challenge = {
   survives: ["loss", "duplicate"],
 };
 
-interface Ran {
+interface MatrixRun {
   readonly results: readonly ChallengeResult[];
-  readonly shown: readonly RobotProgress[];
+  readonly updates: readonly RobotProgress[];
 }
 
-/** Runs rows in virtual time unless told otherwise, keeping nothing. */
+/** Runs rows, by default in virtual time and without storing results. */
 async function run(
   rows: readonly Challenge[],
   flags: Partial<GlomersFlags> = {},
   signal = new AbortController().signal,
-): Promise<Ran> {
-  const shown: RobotProgress[] = [];
+): Promise<MatrixRun> {
+  const updates: RobotProgress[] = [];
   const all: SeededFlags = {
     virtual: true,
     seeds: 1,
@@ -69,18 +66,18 @@ async function run(
     store: false,
     ...flags,
   };
-  const view = { show: (progress: RobotProgress) => void shown.push(progress), close: () => {} };
+  const view = { show: (progress: RobotProgress) => void updates.push(progress), close: () => {} };
   const { console: before } = globalThis;
   try {
-    return { results: await new Matrix(all, PROGRAMS, signal, view).run(rows), shown };
+    return { results: await new Matrix(all, PROGRAMS, signal, view).run(rows), updates };
   } finally {
     globalThis.console = before;
   }
 }
 
-describe("the matrix in virtual time", () => {
-  it("runs every row with every seed, one after the other", async () => {
-    const { results, shown } = await run([ECHO, BROADCAST], { seeds: 3, seed: 5 });
+describe("Matrix in virtual time", () => {
+  it("runs every row with every seed in order and reports progress", async () => {
+    const { results, updates } = await run([ECHO, BROADCAST], { seeds: 3, seed: 5 });
     expect(results.map(({ row, done }) => [row.id, done.map(({ seed }) => seed)])).toEqual([
       ["a", ["5", "6", "7"]],
       ["b", ["5", "6", "7"]],
@@ -88,51 +85,51 @@ describe("the matrix in virtual time", () => {
     expect(results.flatMap(({ done }) => done.map(({ valid }) => valid))).not.toContain(false);
     const [{ figures }] = results[1]!.done as [ChallengeResult["done"][number]];
     expect(figures.msgsPerOp).toBeGreaterThan(0);
-    expect(figures.medianMs).toBeGreaterThanOrEqual(0);
+    expect(figures.medianMs).toBeLessThan(1000);
     expect(figures.availability).toBe(1);
-    // Three tests of 2 s, and three of 2 s with 10 s before the final reads.
-    expect(shown.at(-1)).toMatchObject({ total: 42, noun: "second" });
-    const done = shown.map((progress) => progress.done);
+    // Three 2 s tests, plus three 2 s tests that each wait 10 s before their final reads.
+    expect(updates.at(-1)).toMatchObject({ total: 42, noun: "second" });
+    const done = updates.map((progress) => progress.done);
     expect(done).toEqual(done.toSorted((a, b) => a - b));
     expect(done).toEqual(expect.arrayContaining([0, 2, 4, 6, 18, 30]));
   });
 
-  it("goes the same way for the same seed", async () => {
+  it("produces the same results for the same seed", async () => {
     const flags = { seeds: 2, loss: 0.1 };
-    const [once, again] = [await run([BROADCAST], flags), await run([BROADCAST], flags)];
-    expect(again.results).toEqual(once.results);
-    expect(once.results[0]!.faults).toBe("lose 10 % of messages");
+    const [first, second] = [await run([BROADCAST], flags), await run([BROADCAST], flags)];
+    expect(second.results).toEqual(first.results);
+    expect(first.results[0]!.faults).toBe("drop 10 % of messages");
   });
 
-  it("holds a row to its target", async () => {
+  it("fails a row that misses its target, unless extra faults were added", async () => {
     const greedy = { ...BROADCAST, target: "servers.msgs-per-op<0.01" };
     const { results } = await run([greedy]);
     expect(results[0]!.done[0]).toMatchObject({
       valid: false,
-      complaint: { anomaly: "expectation" },
+      problem: { anomaly: "expectation" },
     });
     const harder = await run([greedy], { loss: 0.1 });
     expect(harder.results[0]!.done[0]!.valid).toBe(true);
   });
 
-  it("tells what is missing or cannot be loaded, and goes on", async () => {
-    const rows = ["nobody", "torn", "toString"].map((program) => ({ ...ECHO, program }));
+  it("reports missing and unloadable programs and continues with the next row", async () => {
+    const rows = ["absent", "torn", "toString"].map((program) => ({ ...ECHO, program }));
     const { results } = await run([...rows, ECHO]);
     expect(results.map(({ missing }) => missing)).toEqual([
-      expect.stringMatching(/^nobody is not there/),
+      expect.stringMatching(/^absent is not registered/),
       expect.stringMatching(/^torn cannot be loaded: .*nothing\.ts/),
-      expect.stringMatching(/^toString is not there/),
+      expect.stringMatching(/^toString is not registered/),
       undefined,
     ]);
     expect(results[3]!.done).toHaveLength(1);
   });
 
-  it("keeps what failed, and only that", async () => {
+  it("stores results only for failed runs", async () => {
     const store = join(tempDirectory(), "store");
     const losing = { ...BROADCAST, program: "forgetful" };
     const { results } = await run([ECHO, losing], { store, loss: 0.2 });
     const [result] = results[1]!.done;
-    expect(result).toMatchObject({ valid: false, complaint: { anomaly: "lost" } });
+    expect(result).toMatchObject({ valid: false, problem: { anomaly: "lost" } });
     expect(readdirSync(store).toSorted()).toEqual(["broadcast", "latest"]);
     expect(readdirSync(join(store, "latest"))).toContain("results.html");
     expect(readFileSync(join(store, "latest/results.html"), "utf8")).toContain(
@@ -140,7 +137,7 @@ describe("the matrix in virtual time", () => {
     );
   });
 
-  it("ends when it is interrupted, with what was done", async () => {
+  it("returns the completed results when interrupted", async () => {
     const abort = new AbortController();
     const stopping: NodeProgram = (self) => {
       self.on("echo", ({ body }) => {
@@ -150,7 +147,7 @@ describe("the matrix in virtual time", () => {
     };
     const programs = {
       ...PROGRAMS,
-      stopping: named("", () => Promise.resolve({ default: stopping })),
+      stopping: defineProgram("", () => Promise.resolve({ default: stopping })),
     };
     const flags: SeededFlags = {
       virtual: true,
@@ -171,65 +168,65 @@ describe("the matrix in virtual time", () => {
   });
 });
 
-/** How many processes on this machine have that in their environment; Linux only. */
+/** Counts the processes whose environment contains `mark`. Linux only. */
 function processesWith(mark: string): number {
   const pids = readdirSync("/proc").filter((name) => /^\d+$/.test(name));
   return pids.filter((pid) => {
     try {
       return readFileSync(`/proc/${pid}/environ`, "utf8").includes(mark);
     } catch {
-      // It has ended, or is not ours.
+      // The process has exited or belongs to another user.
       return false;
     }
   }).length;
 }
 
-describe("the command", () => {
-  it("exits with 0 when all is well, and prints the table", async () => {
+describe("hearsay glomers", () => {
+  it("prints the table and exits with 0 when all rows pass", async () => {
     const cwd = tempDirectory();
     const args = "glomers --only 1 --virtual --strict --seeds 3 --seed 1".split(" ");
     const { code, stdout, stderr } = await hearsay(args, { cwd });
     expect(stderr).toBe("");
-    expect(stdout).toMatch(/^1 row in virtual time, seeds 1 to 3, judged strict\nchallenge/);
+    expect(stdout).toMatch(/^1 row in virtual time, seeds 1 to 3, strict checks\nchallenge/);
     expect(stdout).toMatch(/^1 +echo +valid +3\/3 +0 /m);
     expect(stdout).toMatch(/\n1 of 1 row passed\n$/);
     expect(code).toBe(0);
     expect(existsSync(join(cwd, "store"))).toBe(false);
   });
 
-  it("prints JSON alone", async () => {
+  it("prints only JSON with --json", async () => {
     const args = "glomers --only 1 --virtual --json --no-store".split(" ");
     const { code, stdout } = await hearsay(args);
     expect(JSON.parse(stdout)).toMatchObject({ "valid?": true, rows: [{ id: "1" }] });
     expect(code).toBe(0);
   });
 
-  it("runs nodes as processes in real time, and keeps everything", async () => {
+  it("runs nodes as processes in real time and stores passing results too", async () => {
     const store = join(tempDirectory(), "store");
     const short = { ...ECHO, flags: "-w echo --node-count 2 --time-limit 1 --rate 20" };
     const { results } = await run([short], { virtual: false, store });
-    expect(results[0]!.done[0]).toMatchObject({ valid: true, complaint: undefined });
+    expect(results[0]!.done[0]).toMatchObject({ valid: true, problem: undefined });
     expect(readdirSync(join(store, "latest"))).toContain("messages.jsonl");
   });
 
-  it("ends on Ctrl-C with what was done, and leaves no node behind", async () => {
+  it("prints partial results on Ctrl-C and leaves no child processes", async () => {
     const cwd = tempDirectory();
     const mark = `HEARSAY_TEST_RUN=${randomUUID()}`;
     const [name = "", value = ""] = mark.split("=");
     const running = startHearsay(["glomers", "--only", "1,2"], { cwd, env: { [name]: value } });
-    // Itself, and a node.
+    // Wait for the command and at least one node to be running.
     await eventually(() => processesWith(mark) > 1);
     running.process.kill("SIGINT");
     const { code, stdout, stderr } = await running.finished;
     expect(code).toBe(130);
-    expect(stderr).toMatch(/interrupted; go on with: npx hearsay glomers --only 1,2 --seed \d+$/m);
+    expect(stderr).toMatch(/interrupted; resume with: npx hearsay glomers --only 1,2 --seed \d+$/m);
     expect(stdout).toMatch(/^1 +echo +not run/m);
     expect(stdout).toMatch(/^2 +unique ids +not run/m);
     expect(stdout).toContain("0 of 2 rows passed");
     expect(processesWith(mark)).toBe(0);
   });
 
-  it("prints the commands for Maelstrom and runs nothing", async () => {
+  it("prints the Maelstrom commands with --print-maelstrom without running them", async () => {
     const { code, stdout } = await hearsay(["glomers", "--only", "1", "--print-maelstrom"]);
     expect(stdout).toBe(
       "maelstrom/maelstrom test -w echo --node-count 1 --time-limit 10 --bin bin/hearsay -- node echo\n",
@@ -238,18 +235,18 @@ describe("the command", () => {
   });
 
   it.each([
-    [["--only", "7"], /^hearsay: cannot find row "7" because it must be one of 1, 2, 3a/],
+    [["--only", "7"], /^hearsay: cannot find row "7": expected one of 1, 2, 3a/],
     [
       ["--print-maelstrom", "--loss", "0.1"],
       /^hearsay: option '--print-maelstrom' cannot be used with/,
     ],
-    [["--nemesis", "rain"], /It must be a list of partition, one-way, kill, pause/],
+    [["--nemesis", "rain"], /Expected a comma-separated list of partition, one-way, kill, pause/],
     [["--strict", "--compat"], /cannot be used with/],
-    [["--seeds", "0"], /whole number from 1/],
+    [["--seeds", "0"], /integer from 1/],
     [["--loss", "2"], /from 0 to 1/],
-  ])("refuses %j in one line", async (args, said) => {
+  ])("rejects %j with a one-line error", async (args, message) => {
     const { code, stdout, stderr } = await hearsay(["glomers", ...args]);
-    expect(stderr).toMatch(said);
+    expect(stderr).toMatch(message);
     expect(stderr.trim().split("\n")).toHaveLength(1);
     expect(stdout).toBe("");
     expect(code).toBe(2);

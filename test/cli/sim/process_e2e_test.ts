@@ -1,6 +1,4 @@
-/**
- * Goal: hearsay sim as a person uses it: a real process, on a terminal and in a pipe.
- */
+/** Tests `hearsay sim` as a child process, on a terminal and with piped output. */
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
@@ -23,8 +21,8 @@ function simOnTerminal(...args: string[]): { terminal: PseudoTerminal; text: () 
   return { terminal, text: () => terminal.chunks.map(({ text }) => text).join("") };
 }
 
-describe.skipIf(noPseudoTerminal() !== undefined)("on a terminal", () => {
-  test("Ctrl-C prints what was done and the command that goes on", async () => {
+describe.skipIf(noPseudoTerminal() !== undefined)("hearsay sim on a terminal", () => {
+  test("Ctrl-C prints partial results and a command to resume", async () => {
     const { terminal, text } = simOnTerminal("--seeds", "5..9000000", "--swarm", "--words", "8");
     await eventually(() => /\d+ of 8,999,996 seeds · [\d,.]+ seeds\/s · .* left/.test(text()));
     terminal.type("\u0003");
@@ -32,13 +30,13 @@ describe.skipIf(noPseudoTerminal() !== undefined)("on a terminal", () => {
     const [, done] = /simulated +([\d,]+) of 8,999,996 seeds \(5\.\.9000000\)/.exec(text())!;
     const next = Number(done!.replaceAll(",", "")) + 5;
     expect(text()).toContain(
-      `hearsay: interrupted before seed ${next}; go on with: hearsay sim --words 8 --seeds ${next}..9000000 --swarm`,
+      `hearsay: interrupted before seed ${next}; resume with: hearsay sim --words 8 --seeds ${next}..9000000 --swarm`,
     );
-    // The cursor is there again.
+    // The cursor must be visible again.
     expect(text().lastIndexOf("\u001b[?25h")).toBeGreaterThan(text().lastIndexOf("\u001b[?25l"));
   });
 
-  test("the bar is gone at the end", async () => {
+  test("clears the progress bar before printing the report", async () => {
     const { terminal, text } = simOnTerminal("--seeds", "1..300", "--swarm");
     expect(await terminal.ended).toBe(0);
     expect(text()).toMatch(/of 300 seeds/);
@@ -48,8 +46,8 @@ describe.skipIf(noPseudoTerminal() !== undefined)("on a terminal", () => {
   });
 });
 
-describe("in a pipe", () => {
-  test("there is no bar, and the same seeds give the same traces in any process", async () => {
+describe("hearsay sim with piped output", () => {
+  test("prints no progress bar and the same trace hash in separate processes", async () => {
     const args = ["sim", "--seeds", "1..200", "--swarm", "--json"];
     const [one, two] = await Promise.all([
       hearsay([...args, "--jobs", "1"]),
@@ -64,14 +62,14 @@ describe("in a pipe", () => {
     expect(a!.traceHash).toBe(b!.traceHash);
   });
 
-  test("a reader may leave", () => {
+  test("exits cleanly when the reader closes the pipe", () => {
     const command = `"${process.execPath}" "${SHIM}" sim --robots 20 --trace | head -n 2`;
     const { stdout, stderr, status } = spawnSync("sh", ["-c", command], { encoding: "utf8" });
     expect({ stderr, status }).toEqual({ stderr: "", status: 0 });
     expect(stdout.split("\n")).toHaveLength(3);
   });
 
-  test("wrong usage exits with 2", async () => {
+  test("exits with code 2 on a usage error", async () => {
     for (const args of [
       ["--seeds", "3..1"],
       ["--seed", "1", "--seeds", "1..2"],

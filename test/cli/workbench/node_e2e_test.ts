@@ -1,6 +1,4 @@
-/**
- * Goal: `hearsay node` runs what it is given, and says in one line why it cannot.
- */
+/** Tests how `hearsay node` loads programs, passes arguments and reports errors. */
 import { spawn } from "node:child_process";
 import { join } from "node:path";
 import { Command } from "commander";
@@ -13,25 +11,25 @@ import { INIT, startNode, startNodeFile, writeModule } from "../../robots/node/f
 
 const ROOT = join(import.meta.dirname, "../../..");
 
-describe("the arguments", () => {
+describe("program arguments", () => {
   it.each([
-    ["follow the file", ["a", "b"], ["a", "b"]],
-    ["follow two dashes", ["--", "--fast", "-x"], ["--fast", "-x"]],
-    ["do both", ["a", "--", "--help"], ["a", "--help"]],
-    ["may be options", ["--fast", "7"], ["--fast", "7"]],
-    ["may be none", [], []],
+    ["passes arguments that follow the file", ["a", "b"], ["a", "b"]],
+    ["passes arguments after --", ["--", "--fast", "-x"], ["--fast", "-x"]],
+    ["passes arguments before and after --", ["a", "--", "--help"], ["a", "--help"]],
+    ["passes unknown options through", ["--fast", "7"], ["--fast", "7"]],
+    ["passes an empty list when there are no arguments", [], []],
   ])("%s", async (_how, given, args) => {
     const node = startNode(
-      'export default (node) => node.send("c1", { type: "told", args: node.args });',
+      'export default (node) => node.send("c1", { type: "args", args: node.args });',
       ...given,
     );
-    node.tell(INIT);
+    node.send(INIT);
     node.child.stdin.end();
     expect(await node.closed).toBe(0);
-    expect(node.bodies()[0]).toEqual({ type: "told", args });
+    expect(node.bodies()[0]).toEqual({ type: "args", args });
   });
 
-  it("are explained by --help, with examples", async () => {
+  it("prints usage and examples for --help", async () => {
     const { code, stdout } = await hearsay(["node", "--help"]);
     expect(code).toBe(0);
     expect(stdout).toContain("Usage: hearsay node [options] <program> [args...]");
@@ -39,8 +37,8 @@ describe("the arguments", () => {
   });
 });
 
-describe("a module", () => {
-  it("is TypeScript with types of hearsay/node, which need not be there", async () => {
+describe("module loading", () => {
+  it("runs TypeScript that imports hearsay/node types without the package installed", async () => {
     const node = startNode(`import type { Node } from "hearsay/node";
       export default function program(node: Node): void {
         node.on<{ echo: string }>("echo", ({ body }) => {
@@ -48,78 +46,78 @@ describe("a module", () => {
           return { type: "echo_ok", echo: body.echo };
         });
       }`);
-    node.tell(INIT);
-    node.tell({ type: "echo", msg_id: 2, echo: "" });
+    node.send(INIT);
+    node.send({ type: "echo", msg_id: 2, echo: "" });
     node.child.stdin.end();
     expect(await node.closed).toBe(0);
     expect(node.bodies()[1]).toMatchObject({ type: "error", code: 12, text: "say something" });
   });
 
-  it("may be CommonJS", async () => {
+  it("runs a CommonJS module", async () => {
     const node = startNodeFile(writeModule("module.exports = () => {};", "node.cjs"));
-    node.tell(INIT);
+    node.send(INIT);
     node.child.stdin.end();
     expect(await node.closed).toBe(0);
     expect(node.bodies()).toHaveLength(1);
   });
 
-  it("may print with console: that goes to stderr", async () => {
+  it("redirects console output to stderr", async () => {
     const node = startNode(
-      'console.log("at import"); export default () => console.log("in a life");',
+      'console.log("at import"); export default () => console.log("at startup");',
     );
-    node.tell(INIT);
+    node.send(INIT);
     node.child.stdin.end();
     expect(await node.closed).toBe(0);
-    expect(node.stderr()).toBe("at import\nin a life\n");
+    expect(node.stderr()).toBe("at import\nat startup\n");
     expect(node.bodies()).toHaveLength(1);
   });
 });
 
-describe("what cannot be run", () => {
+describe("load errors", () => {
   it.each([
-    ["export const x = 1;", 2, /its default export must be a function \(node\) => …: got none$/],
-    ["export default {};", 2, /its default export must be a function \(node\) => …: got object$/],
-    ["null.x; export default () => {};", 1, /imported: TypeError: .* \(node\.ts:1\)$/],
-    ["\nlet x = = 1;", 1, /imported: SyntaxError: Expression expected \(node\.ts:2\)$/],
+    ["export const x = 1;", 2, /the default export must be a function \(node\) => …, got none$/],
+    ["export default {};", 2, /the default export must be a function \(node\) => …, got object$/],
+    ["null.x; export default () => {};", 1, /import failed: TypeError: .* \(node\.ts:1\)$/],
+    ["\nlet x = = 1;", 1, /import failed: SyntaxError: Expression expected \(node\.ts:2\)$/],
     [
       'import "./none.ts";',
       1,
-      /imported: Error: Cannot find module '.*none\.ts' imported from .*$/,
+      /import failed: Error: Cannot find module '.*none\.ts' imported from .*$/,
     ],
-    ["throw 'a\\nb';", 1, /imported: a$/],
-  ])("is told in a line: %s", async (source, code, problem) => {
+    ["throw 'a\\nb';", 1, /import failed: a$/],
+  ])("prints a one-line error for: %s", async (source, code, problem) => {
     const node = startNode(source);
     expect(await node.closed).toBe(code);
-    expect(node.stderr()).toMatch(/^hearsay: cannot run \S+ as a node because [^\n]+\n$/);
+    expect(node.stderr()).toMatch(/^hearsay: cannot run \S+ as a node: [^\n]+\n$/);
     expect(node.stderr().trimEnd()).toMatch(problem);
     expect(node.stdout()).toBe("");
   });
 
-  it("may be a file that is not there, or none", async () => {
+  it("exits with 2 for a missing file, a directory or no argument", async () => {
     expect(await hearsay(["node", "./nowhere.ts"])).toEqual({
       code: 2,
       stdout: "",
-      stderr: "hearsay: cannot run ./nowhere.ts as a node because there is no such file\n",
+      stderr: "hearsay: cannot run ./nowhere.ts as a node: no such file\n",
     });
-    expect((await hearsay(["node", "."])).stderr).toMatch(/because it must be a file\n$/);
+    expect((await hearsay(["node", "."])).stderr).toMatch(/: not a file\n$/);
     expect((await hearsay(["node"])).code).toBe(2);
   });
 
-  it("shows its stack to those who ask for it", async () => {
+  it("prints the stack trace when HEARSAY_DEBUG is set", async () => {
     const file = writeModule("throw new Error('a bug');");
     const { stderr } = await hearsay(["node", file], { env: { HEARSAY_DEBUG: "1" } });
     expect(stderr).toMatch(/^Error: a bug\n {4}at .*node\.ts:1/);
   });
 });
 
-describe("a named program", () => {
-  it("comes before a file, and is loaded only when it is asked for", async () => {
-    const asked: string[] = [];
+describe("program lookup", () => {
+  it("prefers a named program to a file and loads it on demand", async () => {
+    const requested: string[] = [];
     const named = {
       echo: {
-        what: "echoes",
+        description: "echoes",
         load: () => {
-          asked.push("echo");
+          requested.push("echo");
           return Promise.reject(new Error("loaded"));
         },
       },
@@ -129,75 +127,71 @@ describe("a named program", () => {
     try {
       await expect(parent.parseAsync(["node", "echo"], { from: "user" })).rejects.toThrow("loaded");
       await expect(parent.parseAsync(["node", "toString"], { from: "user" })).rejects.toThrow(
-        "cannot run toString as a node because there is no such file",
+        "cannot run toString as a node: no such file",
       );
     } finally {
       globalThis.console = before;
     }
-    expect(asked).toEqual(["echo"]);
+    expect(requested).toEqual(["echo"]);
   });
 });
 
-describe("the programs that hearsay brings along", () => {
-  it("are listed by --help, with a line each", async () => {
+describe("built-in programs", () => {
+  it("lists each program with a description in --help", async () => {
     const { stdout } = await hearsay(["node", "--help"]);
-    for (const [name, { what }] of Object.entries(PROGRAMS)) {
+    for (const [name, { description }] of Object.entries(PROGRAMS)) {
       expect(stdout).toMatch(new RegExp(`^ {2}${name} +\\S`, "m"));
-      expect(stdout).toContain(what);
+      expect(stdout).toContain(description);
     }
   });
 
-  it("run from any folder", async () => {
+  it("runs a built-in program from any directory", async () => {
     const init = { src: "c1", dest: "n1", body: INIT };
     const child = spawn(process.execPath, [join(ROOT, "bin/hearsay.mjs"), "node", "echo"], {
       cwd: tempDirectory(),
       stdio: ["pipe", "pipe", "ignore"],
     });
-    let said = "";
-    child.stdout.on("data", (data: Buffer) => (said += data.toString()));
+    let output = "";
+    child.stdout.on("data", (data: Buffer) => (output += data.toString()));
     child.stdin.end(
       `${JSON.stringify(init)}\n${JSON.stringify({ ...init, body: { type: "echo", msg_id: 2, echo: "hi" } })}\n`,
     );
     await new Promise((resolve) => child.once("close", resolve));
-    expect(said).toContain('"init_ok"');
-    expect(said).toContain('"hi"');
+    expect(output).toContain('"init_ok"');
+    expect(output).toContain('"hi"');
   });
 
-  it("say with --help what their options are, without waiting for stdin", async () => {
+  it("prints a program's options for --help without waiting for stdin", async () => {
     const node = startNodeFile("g-counter", "--help");
     expect(await node.closed).toBe(0);
-    expect(node.stdout()).toMatch(/^Usage: hearsay node g-counter \[options\]\n\nchallenge 4 /);
-    expect(node.stdout()).toMatch(/^ {2}--push-ms .*: a whole number from 0 to 60000 \[20\]$/m);
+    expect(node.stdout()).toMatch(/^Usage: hearsay node g-counter \[options\]\n\nchallenge 4: /);
+    expect(node.stdout()).toMatch(/^ {2}--push-ms .*: an integer from 0 to 60000 \[20\]$/m);
     expect(node.stderr()).toBe("");
   });
 
   it.each([
-    ["echo", ["--foo"], "the arguments because the program has no options: got --foo"],
-    [
-      "g-counter",
-      ["--period-ms", "-1"],
-      "--period-ms because it must be .* from 1 to 60000: got -1",
-    ],
-  ])("refuse wrong options of %s in a line, without waiting for stdin", async (name, args, why) => {
+    ["echo", ["--foo"], "unknown argument --foo: the program has no options"],
+    ["g-counter", ["--period-ms", "-1"], "--period-ms must be .* from 1 to 60000, got -1"],
+  ])("rejects invalid options for %s without waiting for stdin", async (name, args, reason) => {
     const node = startNodeFile(name, ...args);
     expect(await node.closed).toBe(2);
-    expect(node.stderr()).toMatch(new RegExp(`^hearsay: cannot use ${why}\n$`));
+    expect(node.stderr()).toMatch(new RegExp(`^hearsay: ${reason}\n$`));
     expect(node.stdout()).toBe("");
   });
 
-  it("are named in the one line that says that a name is none of them", async () => {
+  it("lists the built-in programs when the name is unknown", async () => {
     const { code, stdout, stderr } = await hearsay(["node", "ecko"]);
     expect(code).toBe(2);
     expect(stdout).toBe("");
     expect(stderr).toBe(
-      "hearsay: cannot run ecko as a node because there is no such file, and its name is none of " +
+      "hearsay: cannot run ecko as a node: no such file; built-in programs are " +
         `${Object.keys(PROGRAMS).join(", ")}\n`,
     );
   });
 });
 
-describe("the start", () => {
-  it("loads nothing that a node does not need", async () => {
+describe("startup", () => {
+  it("does not import dependencies that a node does not need", async () => {
     const file = writeModule(
       `import { registerHooks } from "node:module";
       const seen = [];

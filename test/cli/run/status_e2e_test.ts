@@ -9,7 +9,7 @@ import type { HearsayEvent } from "../../../robots/runtime/events.ts";
 import { tempDirectory, hearsay } from "../../support/hearsay.ts";
 import {
   command,
-  type HandmadeRun,
+  type TestRun,
   makeRun,
   message,
   output,
@@ -20,10 +20,12 @@ import {
   WORDS,
 } from "../fixture.ts";
 
-/** Three places: r1 runs, r2 has died, r3 has never lived; r4 has joined. */
-async function makeBusyRun(): Promise<HandmadeRun> {
-  const made = await makeRun({ robots: 3 });
-  const { store, leases } = made;
+/**
+ * Creates a run with three slots (r1 running, r2 dead, r3 never started) and a joined robot, r4.
+ */
+async function makeBusyRun(): Promise<TestRun> {
+  const testRun = await makeRun({ robots: 3 });
+  const { store, leases } = testRun;
   await store.setRoster(r1, { host: "box-a", pid: 11, generation: 3, state: "running" });
   await leases.acquire(r1, "box-a/10");
   await store.setRoster(r2, { host: "box-b", pid: 12, generation: 1, state: "running" });
@@ -39,27 +41,27 @@ async function makeBusyRun(): Promise<HandmadeRun> {
     atMs: Date.now() - 400,
   };
   await appendEvents(store.redis, store.keys, [started, ticked]);
-  const refused = { robot: r1, reason: "bad", source: "1-0", evidence: Buffer.from("x") };
-  await quarantine(store.redis, store.keys, refused);
+  const quarantined = { robot: r1, reason: "bad", source: "1-0", evidence: Buffer.from("x") };
+  await quarantine(store.redis, store.keys, quarantined);
   await store.setFaults({ rules: [{ kind: "loss", rate: 0.25 }] });
-  return made;
+  return testRun;
 }
 
-test("shows who runs what, how far everybody is, and the faults in words", async () => {
+test("prints the configuration, faults, and each robot's lease holder and progress", async () => {
   const { run } = await makeBusyRun();
   const { stdout, code } = await command("status", run);
   expect(code).toBe(0);
-  const [head, config, winner, faults, refused, , ...table] = stdout.trimEnd().split("\n");
-  expect(head).toMatch(new RegExp(`^run +${run}, running, began \\d+\\.\\d s ago$`));
+  const [head, config, winner, faults, quarantined, , ...table] = stdout.trimEnd().split("\n");
+  expect(head).toMatch(new RegExp(`^run +${run}, running, started \\d+\\.\\d s ago$`));
   expect(config).toMatch(
-    /3 places, 8 words \(39 bytes\), 1 copies of each, push-pull with 1 every 50 ms/,
+    /3 slots, 8 words \(39 bytes\), 1 copies of each, push-pull with fanout 1 every 50 ms/,
   );
   expect(winner).toBe("winner      none yet");
-  expect(faults).toBe("faults      lose 25 % of messages");
-  expect(refused).toBe("quarantine  1 message");
+  expect(faults).toBe("faults      drop 25 % of messages");
+  expect(quarantined).toBe("quarantine  1 message");
   const rows = table.map((line) => line.trim().split(/ {2,}/));
   expect(rows.map((row) => row.slice(0, 8))).toEqual([
-    ["robot", "host", "pid", "life", "state", "run by", "backlog", "words known"],
+    ["robot", "host", "pid", "generation", "state", "lease holder", "backlog", "words known"],
     ["r1", "box-a", "11", "3", "running", "box-a/10", "0", "5 of 8"],
     ["r2", "box-b", "12", "1", "gone", "none", "2", "-"],
     ["r3", "-", "-", "0", "waiting", "none", "0", "-"],
@@ -68,15 +70,15 @@ test("shows who runs what, how far everybody is, and the faults in words", async
   expect(rows[1]![8]).toMatch(/^\d\.\d s ago$/);
 });
 
-test("warns of places that nobody runs, but not of one that its host restarts", async () => {
+test("warns about slots without a process, except those being restarted", async () => {
   const { run } = await makeBusyRun();
   const { stderr } = await command("status", run);
   expect(stderr).toBe(
-    `hearsay: warning: no process runs r2, r3: start \`hearsay host ${run}\` or \`hearsay robot ${run}\` on any machine\n`,
+    `hearsay: warning: no process is running r2, r3: start \`hearsay host ${run}\` or \`hearsay robot ${run}\` on any machine\n`,
   );
 });
 
-test("a run that has ended with a Redis of its own is not taken for a Redis that is missing", async () => {
+test("points to the results when a finished run's Redis is unreachable", async () => {
   const dir = tempDirectory();
   await mkdir(join(dir, "gone"));
   // Nothing listens on port 1.
@@ -84,7 +86,7 @@ test("a run that has ended with a Redis of its own is not taken for a Redis that
   await writeFile(join(dir, "gone/run.json"), JSON.stringify(record));
   const { code, stderr } = await hearsay(["status", "gone", "--dir", dir]);
   expect(stderr).toBe(
-    `hearsay: run gone has ended and its Redis does not answer any more: its results are in ${dir}/gone\n`,
+    `hearsay: run gone has ended and its Redis is no longer reachable: its results are in ${dir}/gone\n`,
   );
   expect(code).toBe(1);
 });
@@ -99,7 +101,7 @@ test("--json prints one object", async () => {
     state: "running",
     unattended: ["r2", "r3"],
     winner: null,
-    faults: ["lose 25 % of messages"],
+    faults: ["drop 25 % of messages"],
     quarantined: 1,
   });
   expect(status.robots[0]).toMatchObject({
@@ -114,24 +116,24 @@ test("--json prints one object", async () => {
   expect(status.robots[3]).toMatchObject({ robot: "r4", dealt: false, holder: null });
 });
 
-describe("a run that has ended", () => {
-  test("shows its winner and the file, and warns of nothing", async () => {
+describe("status of a finished run", () => {
+  test("prints the winner and its file without warnings", async () => {
     const { run, store } = await makeBusyRun();
     await claimWinner(store.redis, store.keys, { claimant: r3, generation: 2, digest: "abc" });
     await store.end("won", { file: "/tmp/secret.txt" });
     const stdout = await output("status", run);
-    expect(stdout).toContain("winner      r3 in life 2, sha256 abc, wrote /tmp/secret.txt");
+    expect(stdout).toContain("winner      r3 (generation 2), sha256 abc, wrote /tmp/secret.txt");
     expect(stdout).toMatch(/r2 .* stopped /);
   });
 
-  test("says why, when it was not won", async () => {
+  test("prints the failure reason", async () => {
     const { run, store } = await makeRun();
     await store.end("failed", { reason: "no winner within 10 ms" });
-    expect(await output("status", run)).toContain(", failed (no winner within 10 ms), began ");
+    expect(await output("status", run)).toContain(", failed (no winner within 10 ms), started ");
   });
 });
 
-test("shows nothing that a terminal would obey", async () => {
+test("escapes terminal control sequences", async () => {
   const { run, store } = await makeRun({ robots: 1 });
   await store.setRoster(r1, { host: "\u001b[2Jbox", pid: 1, generation: 1, state: "running" });
   const { stdout } = await command("status", run);

@@ -9,7 +9,7 @@ import { makeRun, message, output, post, r1, r2, WORDS } from "../fixture.ts";
 
 const words = [0, 1, 2, 6].map((index) => ({ index, value: WORDS[index]! }));
 
-/** Records as `--json` prints them. */
+/** A record printed by `--json`. */
 interface PlainRecord {
   readonly stream: string;
   readonly id: string;
@@ -33,16 +33,16 @@ describe("inboxes", () => {
       /^\d\d:\d\d:\d\d\.\d{3} {2}inbox +r1 {2}from r2 {2}kinds summary\+update {2}ids r2-1-7 r2-1-7 {2}\(entry \d+-\d+\)$/,
     );
     expect(lines.slice(1)).toEqual([
-      "    r2-1-7  life 1  seq 7  lamport 9  wants an update",
+      "    r2-1-7  generation 1  seq 7  lamport 9  wants an update",
       "      summary  4 of 8 words known: 0-2,6",
       '      update   4 words: 0 "one ", 1 "two ", 2 "three ", 6 "seven "',
-      "    r2-1-7  life 1  seq 7  lamport 9  wants an update",
+      "    r2-1-7  generation 1  seq 7  lamport 9  wants an update",
       "      summary  1 of 8 words known: 0",
       '      update   1 word: 0 "one "',
     ]);
   });
 
-  test("--json has the same, with words as text or in hexadecimal", async () => {
+  test("--json prints words as text or hexadecimal", async () => {
     const { run, store } = await makeRun();
     const binary = { index: 3, value: Uint8Array.of(0xff, 0) };
     await post(store, r1, [message(r2, [words[0]!, binary])]);
@@ -69,28 +69,30 @@ describe("inboxes", () => {
     });
   });
 
-  test("shows what does not decode, safely", async () => {
+  test("escapes control characters and hex-dumps undecodable entries", async () => {
     const { run, store } = await makeRun();
     const key = store.keys.inbox(r1);
     await store.redis.xadd(key, "*", "from", "\u001b]0;x\u0007", "body", Buffer.from([255, 1, 2]));
-    await store.redis.xadd(key, "*", "colour", "red");
+    await store.redis.xadd(key, "*", "color", "red");
     const stdout = await output("inspect", run, "--stream", "inbox");
     expect(stdout).not.toContain("\u001b");
     expect(stdout).toContain(String.raw`from \u{1b}]0;x\u{7}`);
-    expect(stdout).toMatch(/not a message: the body is no protobuf batch\n +00000000 {2}ff 01 02 /);
-    expect(stdout).toMatch(/not a message: no field body\n +00000000 .*\|colour=red\|/);
+    expect(stdout).toMatch(
+      /invalid message: the body is not a protobuf batch\n +00000000 {2}ff 01 02 /,
+    );
+    expect(stdout).toMatch(/invalid message: missing body field\n +00000000 .*\|color=red\|/);
   });
 
-  test("says why a message was refused", async () => {
+  test("prints why a message is invalid", async () => {
     const { run, store } = await makeRun();
     const other = { ...message(r2, words.slice(0, 1)), from: "a b" as RobotId };
     await post(store, r1, [other]);
-    expect(await output("inspect", run)).toContain("not a message: no valid sender");
+    expect(await output("inspect", run)).toContain("invalid message: no valid sender");
   });
 });
 
 describe("events", () => {
-  test("shows every field that is set, by its name", async () => {
+  test("prints each non-empty event field with its name", async () => {
     const { run, store } = await makeRun();
     await appendEvents(store.redis, store.keys, [
       {
@@ -135,7 +137,7 @@ describe("events", () => {
   });
 });
 
-test("shows quarantine with its reason, its source and the head of the evidence", async () => {
+test("prints a quarantined message's reason, source and first bytes", async () => {
   const { run, store } = await makeRun();
   const evidence = Buffer.alloc(100, "ab");
   const refused = { robot: r1, reason: "the checksum does not match", source: "17-0", evidence };
@@ -153,8 +155,8 @@ test("shows quarantine with its reason, its source and the head of the evidence"
   expect(plain).toMatchObject({ source: "17-0", evidence: evidence.toString("base64") });
 });
 
-describe("what is shown", () => {
-  test("--count and --robot choose the newest of a robot, in the order of time", async () => {
+describe("filtering and ordering", () => {
+  test("--count and --robot select a robot's newest entries in chronological order", async () => {
     const { run, store } = await makeRun();
     for (let count = 1; count <= 1500; count += 500) {
       const events = Array.from({ length: 500 }, (_, i) => ({
@@ -172,7 +174,7 @@ describe("what is shown", () => {
     expect((ofR2[0]!["event"] as { count: number }).count).toBe(301);
   });
 
-  test("all streams are shown in the order of time", async () => {
+  test("merges all streams in chronological order", async () => {
     const { run, store } = await makeRun();
     const { redis, keys } = store;
     await redis.xadd(keys.inbox(r1), "9-0", "from", "r2");
@@ -193,7 +195,7 @@ describe("what is shown", () => {
   });
 });
 
-test("--follow shows what was there and what comes, also for a robot that joins, until Ctrl-C", async () => {
+test("--follow prints existing and new entries, including a new robot's, until Ctrl-C", async () => {
   const { run, store } = await makeRun();
   await post(store, r1, [message(r2, words)]);
   const args = ["inspect", run, "--follow", "--redis", redisUrl, "--dir", tempDirectory()];

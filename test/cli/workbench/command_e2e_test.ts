@@ -1,6 +1,4 @@
-/**
- * Goal: `hearsay test` says first whether the nodes are right, keeps all of it, and can be repeated.
- */
+/** Tests the output, saved results, replay and exit codes of `hearsay test`. */
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
@@ -12,23 +10,23 @@ const ROOT = join(import.meta.dirname, "../../..");
 const NODES = join(ROOT, "test/workbench");
 
 const ECHO = ["-w", "echo", "--node-count", "1", "--time-limit", "2"];
-const LOSING = [
+const LOSSY_BROADCAST = [
   "--module",
   join(NODES, "broken/broadcast_no_retry.ts"),
   ..."-w broadcast --node-count 5 --time-limit 10 --loss 0.2".split(" "),
 ];
 
-/** Runs `hearsay test` in a folder of its own. */
+/** Runs `hearsay test` in a new temporary directory. */
 async function test(...args: string[]): Promise<Finished & { readonly cwd: string }> {
   const cwd = tempDirectory();
   return { ...(await hearsay(["test", ...args], { cwd })), cwd };
 }
 
-const right = (name: string): string => join(NODES, "right", `${name}.ts`);
+const correctNode = (name: string): string => join(NODES, "correct", `${name}.ts`);
 
-describe("a module", () => {
-  it("that is right exits with 0, the verdict first, and everything is kept", async () => {
-    const { code, stdout, stderr, cwd } = await test(...ECHO, "--module", right("echo"));
+describe("hearsay test --module", () => {
+  it("prints VALID, saves all results and exits with 0 for a correct node", async () => {
+    const { code, stdout, stderr, cwd } = await test(...ECHO, "--module", correctNode("echo"));
     expect(stderr).toBe("");
     expect(code).toBe(0);
     expect(stdout).toMatch(/^VALID {2}echo on 1 node/);
@@ -49,31 +47,36 @@ describe("a module", () => {
     });
   });
 
-  it("that is wrong exits with 1, tells what got lost and where, and leaves the smallest case", async () => {
-    const { code, stdout, cwd } = await test(...LOSING, "--seed", "1");
+  it("explains the loss, saves a shrunk case and exits with 1 for a faulty node", async () => {
+    const { code, stdout, cwd } = await test(...LOSSY_BROADCAST, "--seed", "1");
     expect(code).toBe(1);
     expect(stdout).toMatch(/^INVALID {2}broadcast on 5 nodes, seed 1/);
-    expect(stdout).toMatch(/never got it|nobody ever told/);
-    expect(stdout).toContain("The smallest test with this failure");
+    expect(stdout).toMatch(/never received it|it was never sent to/);
+    expect(stdout).toContain("Smallest failing test");
     const again = await hearsay(["test", "--replay", "store/latest/case.json"], { cwd });
     expect(again.code).toBe(1);
     expect(again.stderr).toBe("");
     expect(again.stdout).toMatch(/^INVALID {2}broadcast/);
   });
 
-  it("meets the fault plan that it is given, whose rules shrink with the test", async () => {
+  it("applies a fault plan and shrinks its rules", async () => {
     const deaf = { kind: "deaf", robots: ["n1"], afterMs: 500 };
     const faults = JSON.stringify({ rules: [{ kind: "slow", delayMs: 3 }, deaf] });
-    const { stdout, cwd } = await test(...LOSING.slice(0, -2), "--faults", faults, "--strict");
+    const { stdout, cwd } = await test(
+      ...LOSSY_BROADCAST.slice(0, -2),
+      "--faults",
+      faults,
+      "--strict",
+    );
     expect(stdout).toContain("drop all messages to n1, after 500 ms");
     const { plan } = JSON.parse(readFileSync(join(cwd, "store/latest/case.json"), "utf8"));
     expect(plan.faults.rules).toMatchObject([{ kind: "deaf", robots: ["n1"] }]);
   });
 
-  it("gives the same bytes for the same seed", async () => {
+  it("writes identical files for the same seed", async () => {
     const [once, again] = await Promise.all([
-      test(...LOSING, "--seed", "7", "--no-shrink"),
-      test(...LOSING, "--seed", "7", "--no-shrink"),
+      test(...LOSSY_BROADCAST, "--seed", "7", "--no-shrink"),
+      test(...LOSSY_BROADCAST, "--seed", "7", "--no-shrink"),
     ]);
     for (const file of ["history.jsonl", "messages.jsonl", "results.json"]) {
       const [a, b] = [once, again].map(({ cwd }) =>
@@ -83,9 +86,9 @@ describe("a module", () => {
     }
   });
 
-  it("may be tested with many seeds", async () => {
+  it("runs multiple seeds with --runs", async () => {
     const { code, stdout, cwd } = await test(
-      ...LOSING,
+      ...LOSSY_BROADCAST,
       ..."--loss 0.01 --seed 1 --runs 8 --json --no-store".split(" "),
     );
     const result = JSON.parse(stdout) as { done: number; passed: number; failed: unknown[] };
@@ -95,16 +98,16 @@ describe("a module", () => {
     expect(existsSync(join(cwd, "store"))).toBe(false);
   });
 
-  it("is held to what is expected of it", async () => {
-    const args = [...LOSING, "--loss", "0", "--rate", "20", "--expect"];
+  it("enforces --expect thresholds", async () => {
+    const args = [...LOSSY_BROADCAST, "--loss", "0", "--rate", "20", "--expect"];
     const met = await test(...args, "servers.msgs-per-op<30,workload.lost-count=0");
     expect(met.code).toBe(0);
     const unmet = await test(...args, "servers.msgs-per-op<0.5", "--no-shrink");
     expect(unmet.code).toBe(1);
-    expect(unmet.stdout).toMatch(/expected servers\.msgs-per-op < 0\.5: it was \d/);
+    expect(unmet.stdout).toMatch(/expected servers\.msgs-per-op < 0\.5, got \d/);
   });
 
-  it("that prints does not print into the verdict, and gets what stands behind --", async () => {
+  it("redirects console output to stderr and passes arguments after -- to the node", async () => {
     const cwd = tempDirectory();
     writeFileSync(
       join(cwd, "node.ts"),
@@ -121,7 +124,7 @@ describe("a module", () => {
     expect(JSON.parse(wrong.stdout)).toMatchObject({ "valid?": false });
   });
 
-  it("that draws chance by itself is told what to use", async () => {
+  it("suggests node.random() when a node calls Math.random()", async () => {
     const cwd = tempDirectory();
     writeFileSync(
       join(cwd, "node.ts"),
@@ -133,17 +136,17 @@ describe("a module", () => {
   });
 });
 
-/** Tests a module of one node that answers echo so. */
-async function spoiled(source: string): Promise<Finished> {
+/** Runs the echo workload against a module with the given source. */
+async function testSource(source: string): Promise<Finished> {
   const cwd = tempDirectory();
   writeFileSync(join(cwd, "node.ts"), source);
   return hearsay(["test", ...ECHO, "--module", "node.ts", "--no-shrink"], { cwd });
 }
 
-describe("what else Maelstrom takes", () => {
-  const MODULE = ["--module", right("echo")];
+describe("Maelstrom-compatible flags", () => {
+  const MODULE = ["--module", correctNode("echo")];
 
-  it("names the nodes, and what nobody needs here changes nothing", async () => {
+  it("combines node names from all flags and warns about ignored flags", async () => {
     const hosts = join(tempDirectory(), "hosts");
     writeFileSync(hosts, "first\n\n  second\n");
     const named = [
@@ -156,78 +159,78 @@ describe("what else Maelstrom takes", () => {
       "--node",
       "end",
     ];
-    const idle = ["--username", "root", "--no-ssh", "--leave-db-running", "--logging-json"];
-    const { code, stderr, cwd } = await test(...ECHO.slice(0, 2), ...MODULE, ...named, ...idle);
+    const ignored = ["--username", "root", "--no-ssh", "--leave-db-running", "--logging-json"];
+    const { code, stderr, cwd } = await test(...ECHO.slice(0, 2), ...MODULE, ...named, ...ignored);
     expect(code).toBe(0);
     expect(stderr.trim().split("\n")).toEqual([
-      "hearsay: --no-ssh is not needed: nodes run on this machine, and nobody logs in",
-      "hearsay: --username is not needed: nodes run on this machine, and nobody logs in",
-      "hearsay: --leave-db-running is not needed: nodes end with their test; their logs and messages are kept",
-      "hearsay: --logging-json is not needed: results are JSON; --json prints them",
+      "hearsay: ignoring --no-ssh: nodes run locally without SSH",
+      "hearsay: ignoring --username: nodes run locally without SSH",
+      "hearsay: ignoring --leave-db-running: nodes always stop after the test; their logs and messages are saved",
+      "hearsay: ignoring --logging-json: use --json to print results as JSON",
     ]);
     const plan = JSON.parse(readFileSync(join(cwd, "store/latest/plan.json"), "utf8"));
     expect(plan.nodes).toEqual(["first", "second", "third", "fourth", "last", "end"]);
   });
 
-  it("repeats a test, and a number of nodes beats their names", async () => {
+  it("supports --test-count and lets --node-count override --nodes", async () => {
     const { code, stdout } = await test(...ECHO, ...MODULE, "--nodes", "x,y", "--test-count", "2");
     expect(code).toBe(0);
     expect(stdout).toMatch(/^2 of 2 seeds passed/);
   });
 });
 
-describe("a module that spoils the run", () => {
-  it("by never coming back is named and ended", async () => {
-    const { code, stderr } = await spoiled(
+describe("misbehaving modules", () => {
+  it("names the node and terminates on an infinite loop", async () => {
+    const { code, stderr } = await testSource(
       `export default (node) => node.on("echo", () => { for (;;); });`,
     );
     expect(code).not.toBe(0);
-    expect(stderr).toContain("n0's program does not come back");
+    expect(stderr).toContain("n0 has blocked the event loop");
   });
 
-  it("by letting no time pass is invalid", async () => {
-    const { code, stdout } = await spoiled(
+  it("reports a livelock when virtual time cannot advance", async () => {
+    const { code, stdout } = await testSource(
       `export default (node) => {
         const again = () => node.after(0, again);
         node.on("echo", ({ body }) => { again(); return { type: "echo_ok", echo: body.echo }; });
       };`,
     );
     expect(code).toBe(1);
-    expect(stdout).toContain("it lets no time pass");
+    expect(stdout).toContain("livelock");
   });
 
-  it("by ending the process is told what to do", async () => {
-    const { code, stdout } = await spoiled(
+  it("fails a node that calls process.exit()", async () => {
+    const { code, stdout } = await testSource(
       `export default (node) => node.on("echo", () => process.exit(3));`,
     );
     expect(code).toBe(1);
     expect(stdout).toContain("process.exit must not be used");
   });
 
-  it("by drawing chance when it is loaded is refused", async () => {
-    const { code, stderr } = await spoiled(
+  it("rejects a module that calls Math.random() on import", async () => {
+    const { code, stderr } = await testSource(
       `const r = Math.random(); export default (node) => node.on("echo", () => r);`,
     );
     expect(code).toBe(2);
     expect(stderr).toContain("use node.random()");
   });
 
-  it("by keeping state for all nodes is warned of", async () => {
-    const { code, stderr } = await spoiled(
-      `let asked = 0;
-      export default (node) => node.on("echo", ({ body }) => ({ type: "echo_ok", echo: body.echo, ...(asked++, {}) }));`,
+  it("warns about module-level state", async () => {
+    const { code, stderr } = await testSource(
+      `let requests = 0;
+      export default (node) => node.on("echo", ({ body }) => ({ type: "echo_ok", echo: body.echo, ...(requests++, {}) }));`,
     );
     expect(code).toBe(0);
-    expect(stderr).toMatch(/^hearsay: node\.ts keeps "asked" outside of its function/);
+    expect(stderr).toMatch(/^hearsay: node\.ts declares "requests" at module level/);
   });
 });
 
-describe("a program", () => {
-  it("runs in real time, and its words are kept", async () => {
+describe("hearsay test --bin", () => {
+  it("runs an executable in real time and saves its stderr", async () => {
     const cwd = tempDirectory();
     writeFileSync(join(cwd, "node.sh"), NODE_SH, { mode: 0o755 });
     const { code, stdout } = await hearsay(
-      ["test", ...ECHO, "--rate", "20", "--bin", "./node.sh", "--", right("echo")],
+      ["test", ...ECHO, "--rate", "20", "--bin", "./node.sh", "--", correctNode("echo")],
       { cwd },
     );
     expect(stdout).toMatch(/^VALID {2}echo on 1 node/);
@@ -235,7 +238,7 @@ describe("a program", () => {
     expect(readFileSync(join(cwd, "store/latest/node-logs/n0.log"), "utf8")).toContain("hello");
   });
 
-  it("that ends by itself is told with its last words", async () => {
+  it("reports the exit code and last stderr lines of a crashed node", async () => {
     const cwd = tempDirectory();
     const script = "#!/bin/sh\necho 'no such table' >&2\nexit 3\n";
     writeFileSync(join(cwd, "node.sh"), script, { mode: 0o755 });
@@ -245,7 +248,7 @@ describe("a program", () => {
     expect(stdout).toContain("no such table");
   });
 
-  it("leaves nothing behind on Ctrl-C, and what was seen is told", async () => {
+  it("kills all child processes and prints a report on Ctrl-C", async () => {
     const cwd = tempDirectory();
     const script = "#!/bin/sh\necho $$ > pid\nsleep 1000 &\necho $! > child\nexec sleep 1000\n";
     writeFileSync(join(cwd, "node.sh"), script.replaceAll("> ", `> ${cwd}/`), { mode: 0o755 });
@@ -260,49 +263,52 @@ describe("a program", () => {
   });
 });
 
-/** Says hello and becomes a node. */
+/** Script that logs "hello" and then runs a node. */
 const NODE_SH = `#!/bin/sh
 echo hello >&2
 exec "${process.execPath}" "${join(ROOT, "bin/hearsay.mjs")}" node "$@"
 `;
 
-describe("wrong usage is one line and exit 2", () => {
+describe("usage", () => {
   it.each([
-    [[], /--bin FILE .* or --module FILE .* got neither/],
-    [["--bin", "./nothing"], /cannot run \.\/nothing because .*there is nothing/],
-    [["--module", "./nothing.ts"], /cannot test \.\/nothing\.ts because there is no such file/],
+    [[], /either --bin FILE .* or --module FILE .* is required/],
+    [["--bin", "./nothing"], /cannot run \.\/nothing: no such file/],
+    [["--module", "./nothing.ts"], /cannot test \.\/nothing\.ts: no such file/],
     [["--bin", "x", "--module", "y"], /cannot be used with/],
     [["-w", "ech", "--bin", "x"], /Allowed choices are broadcast, echo/],
-    [["--nemesis", "rain", "--bin", "x"], /must be a list of partition, one-way, kill, pause/],
-    [["--concurrency", "n", "--bin", "x"], /one like 4n .* got "n"/],
-    [["--availability", "most", "--bin", "x"], /must be total or a number from 0 to 1: got "most"/],
+    [
+      ["--nemesis", "rain", "--bin", "x"],
+      /Expected a comma-separated list of partition, one-way, kill, pause/,
+    ],
+    [["--concurrency", "n", "--bin", "x"], /such as 4n, got "n"/],
+    [["--availability", "most", "--bin", "x"], /must be total or a number from 0 to 1, got "most"/],
     [
       ["--consistency-models", "strong", "--bin", "x"],
-      /must be a list of .*serializable.*: got "strong"/,
+      /must be a list of .*serializable.*, got "strong"/,
     ],
-    [["--expect", "p50!400", "--bin", "x"], /each must be a metric/],
-    [["--nodes", "a,c7", "--bin", "x"], /different names.*got "c7"/],
-    [["--nodes-file", "nothing.txt", "--bin", "x"], /--nodes-file nothing\.txt .* got ENOENT/],
-    [["--rate", "many", "--bin", "x"], /It must be a number from 0/],
-    [["--replay", "nothing.json"], /cannot read the replay file nothing\.json: there is no such/],
+    [["--expect", "p50!400", "--bin", "x"], /each entry must be a metric/],
+    [["--nodes", "a,c7", "--bin", "x"], /unique names.*got "c7"/],
+    [["--nodes-file", "nothing.txt", "--bin", "x"], /--nodes-file nothing\.txt: ENOENT/],
+    [["--rate", "many", "--bin", "x"], /Expected a number from 0/],
+    [["--replay", "nothing.json"], /cannot read the replay file nothing\.json: no such/],
     [["--faults", "nothing.json", "--bin", "x"], /cannot read the fault plan nothing\.json: /],
     [
       ["--faults", `{"rules":[{"kind":"mute","robots":["r1"]}]}`, "--bin", "x"],
-      /there is no node r1: there are n1, n2, n3, n4, n5$/m,
+      /unknown node r1 \(nodes: n1, n2, n3, n4, n5\)$/m,
     ],
     [
       ["--faults", `{"rules":[{"kind":"clock-skew","skewMs":5}]}`, "--bin", "x"],
-      /rules\[0\] \(clock-skew\) is not for nodes: a process reads the clock of this machine/,
+      /rules\[0\] \(clock-skew\) is not supported for nodes: processes use the system clock/,
     ],
-  ])("%j", async (args, said) => {
+  ])("prints a one-line error and exits with 2 for %j", async (args, expected) => {
     const { code, stdout, stderr } = await test(...args);
-    expect(stderr).toMatch(said);
+    expect(stderr).toMatch(expected);
     expect(stderr.trim().split("\n")).toHaveLength(1);
     expect(stdout).toBe("");
     expect(code).toBe(2);
   });
 
-  it("and --help has examples", async () => {
+  it("includes examples in --help", async () => {
     const { code, stdout } = await test("--help");
     expect(code).toBe(0);
     expect(stdout).toContain("Examples:\n  hearsay test -w echo");

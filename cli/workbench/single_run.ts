@@ -1,6 +1,6 @@
 /**
- * One test of `hearsay test`, and what is kept of it: results.json, history.jsonl, messages.jsonl,
- * plan.json, the logs of the nodes, results.html and, of a failure that can be shrunk, case.json.
+ * Runs a single test and saves its artifacts: results.json, history.jsonl, messages.jsonl,
+ * plan.json, node logs, results.html and, for a shrunk failure, case.json.
  *
  * @module
  */
@@ -10,29 +10,29 @@ import { stringifyJson } from "../../robots/engine/json.ts";
 import { NS_PER_S } from "../../coordinator/workbench/clock/clock.ts";
 import { replayText, writeReplay } from "../../coordinator/simulator/experiment/replay_file.ts";
 import { TEST_REPLAY } from "../../coordinator/workbench/run/case_file.ts";
-import type { Script, Watcher } from "../../coordinator/workbench/run/conduct.ts";
+import type { Script, Watcher } from "../../coordinator/workbench/run/execute.ts";
 import type { NetworkJournal } from "../../coordinator/workbench/network/envelope.ts";
 import {
   fileSink,
-  lookUpIn,
+  createMessageLookup,
   MessageLog,
-  piecesOf,
+  readChunks,
   readMessages,
 } from "../../coordinator/workbench/record/message_log.ts";
 import { renderPage } from "../../coordinator/workbench/page/page.ts";
 import type { TestPlan } from "../../coordinator/workbench/plan.ts";
 import type { RunRecord } from "../../coordinator/workbench/record/record.ts";
-import type { Tested } from "../../coordinator/workbench/run/run_test.ts";
+import type { TestResult } from "../../coordinator/workbench/run/run_test.ts";
 import { anomalyOf, type ShrunkCase } from "../../coordinator/workbench/run/shrink_case.ts";
 import { openStore } from "../../coordinator/workbench/store.ts";
 import { failureReport } from "../../coordinator/workbench/report/failure_report.ts";
 import type { MessageLookup } from "../../coordinator/workbench/report/failure_lines.ts";
 import type { Target } from "./target.ts";
 
-/** Some millions of messages: a flood must not fill the disk. */
+/** Size limit of messages.jsonl (a few million messages), so that a flood cannot fill the disk. */
 const MESSAGES_CHARACTERS_MAX = 500_000_000;
 
-export interface OneOptions {
+export interface SingleRunOptions {
   readonly target: Target;
   readonly plan: TestPlan;
   readonly script?: Script;
@@ -40,35 +40,35 @@ export interface OneOptions {
   readonly watch?: Watcher;
   readonly progress: (nowNs: number) => void;
   readonly journals?: readonly NetworkJournal[];
-  /** Receives what nodes write to stderr. */
+  /** Called with each line that a node writes to stderr. */
   readonly log?: (node: string, line: string) => void;
   readonly logDirectory?: string;
 }
 
-export interface Kept {
-  readonly tested: Tested;
-  /** Where the results are, if they were kept. */
+export interface SingleRunResult {
+  readonly tested: TestResult;
+  /** Results directory, if the run was saved. */
   readonly directory?: string;
-  /** Finds the messages with a value. */
+  /** Finds the messages that contain a value. */
   readonly messages?: MessageLookup;
 }
 
-function run({ target, log = () => {}, ...options }: OneOptions): Promise<Tested> {
+function run({ target, log = () => {}, ...options }: SingleRunOptions): Promise<TestResult> {
   return target.run({ ...options, log });
 }
 
-export async function keepNothing(options: OneOptions): Promise<Kept> {
+export async function runWithoutSaving(options: SingleRunOptions): Promise<SingleRunResult> {
   return { tested: await run(options) };
 }
 
 const PROGRESS_MS = 500;
 
-/** Calls `show` with the seconds of the test that have passed while `work` runs it. */
+/** Runs `work` and periodically calls `show` with the elapsed test time in seconds. */
 export async function withProgress(
   { program }: Target,
   show: (seconds: number) => void,
-  work: (progress: (nowNs: number) => void) => Promise<Kept>,
-): Promise<Kept> {
+  work: (progress: (nowNs: number) => void) => Promise<SingleRunResult>,
+): Promise<SingleRunResult> {
   const startedMs = performance.now();
   const showReal = (): void => show((performance.now() - startedMs) / 1000);
   const timer = program === undefined ? setInterval(showReal, PROGRESS_MS) : undefined;
@@ -81,11 +81,15 @@ export async function withProgress(
 }
 
 /**
- * Runs a test and keeps all of it in a new folder of `store`.
+ * Runs a test and saves its artifacts in a new directory under `store`.
  *
- * @param command How to run it again.
+ * @param command Command line that reproduces the run.
  */
-export async function keepOne(options: OneOptions, store: string, command: string): Promise<Kept> {
+export async function runAndSave(
+  options: SingleRunOptions,
+  store: string,
+  command: string,
+): Promise<SingleRunResult> {
   const stored = await openStore(store, options.plan, new Date());
   const logDirectory = join(stored.path, "node-logs");
   await mkdir(logDirectory);
@@ -96,7 +100,7 @@ export async function keepOne(options: OneOptions, store: string, command: strin
     written += lines.length;
     if (written <= MESSAGES_CHARACTERS_MAX) sink.write(lines);
   });
-  let tested: Tested;
+  let tested: TestResult;
   try {
     const journals = [...(options.journals ?? []), messageLog];
     tested = await run({ ...options, journals, logDirectory });
@@ -105,10 +109,10 @@ export async function keepOne(options: OneOptions, store: string, command: strin
     sink.close();
   }
   if (written > MESSAGES_CHARACTERS_MAX)
-    process.stderr.write("hearsay: messages.jsonl ends early: the nodes sent too much\n");
-  const messages = lookUpIn(() => piecesOf(messagesFile));
-  const fromHere = relative(process.cwd(), stored.path);
-  const directory = fromHere.startsWith("..") ? stored.path : fromHere;
+    process.stderr.write("hearsay: messages.jsonl was truncated at its size limit\n");
+  const messages = createMessageLookup(() => readChunks(messagesFile));
+  const relativePath = relative(process.cwd(), stored.path);
+  const directory = relativePath.startsWith("..") ? stored.path : relativePath;
   const { outcome, trace } = tested;
   const results = { ...(outcome.results as object), trace };
   await stored.write("plan.json", `${stringifyJson(outcome.record.plan, 2)}\n`);
@@ -117,15 +121,15 @@ export async function keepOne(options: OneOptions, store: string, command: strin
   const page = await renderPage({
     outcome,
     reportText: failureReport(outcome, { messages, directory }),
-    messages: readMessages(piecesOf(messagesFile)),
+    messages: readMessages(readChunks(messagesFile)),
     command,
   });
   await stored.write("results.html", page);
   return { tested, directory, messages };
 }
 
-/** Writes the file that repeats a shrunk failure beside the results. */
-export async function keepCase(
+/** Writes the replay file for a shrunk failure to the results directory. */
+export async function saveCase(
   directory: string,
   module: string,
   { case: smallest, tested }: ShrunkCase,
@@ -135,22 +139,26 @@ export async function keepCase(
   await writeReplay(join(directory, "case.json"), replayText(TEST_REPLAY, replay));
 }
 
-/** A history as Jepsen writes it, with the steps of the nemesis between the operations. */
+/** Formats the history as Jepsen does, with nemesis events interleaved between operations. */
 function historyLines({ history, faultEvents }: RunRecord): string {
   const lines: string[] = [];
-  let struck = 0;
-  const strikeUntil = (timeNs: number): void => {
-    for (; struck < faultEvents.length && faultEvents[struck]!.atNs <= timeNs; struck++) {
-      const { atNs, f, what } = faultEvents[struck]!;
+  let faultIndex = 0;
+  const writeFaultsUntil = (timeNs: number): void => {
+    for (
+      ;
+      faultIndex < faultEvents.length && faultEvents[faultIndex]!.atNs <= timeNs;
+      faultIndex++
+    ) {
+      const { atNs, f, what } = faultEvents[faultIndex]!;
       lines.push(stringifyJson({ time: atNs, process: "nemesis", type: "info", f, value: what }));
     }
   };
   for (const [index, { timeNs = 0, final, error, ...event }] of history.entries()) {
-    strikeUntil(timeNs);
+    writeFaultsUntil(timeNs);
     const { process: id, type, f, value } = event;
     const written = { index, time: timeNs, process: id, type, f, value };
     lines.push(stringifyJson({ ...written, "final?": final === true || undefined, error }));
   }
-  strikeUntil(Infinity);
+  writeFaultsUntil(Infinity);
   return lines.map((line) => `${line}\n`).join("");
 }

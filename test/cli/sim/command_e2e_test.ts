@@ -1,5 +1,6 @@
 /**
- * Goal: hearsay sim says what came out, and follows up a failure with one file and one command.
+ * Tests the reports of `hearsay sim`, and the replay file and command that it produces for a
+ * failure.
  */
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -13,8 +14,8 @@ import { DEFAULT_SCENARIO } from "../../../coordinator/simulator/world/scenario.
 import { simulate } from "../../../coordinator/simulator/world/simulate.ts";
 import { fake, inFreshDirectory, planFile, scripted, sim } from "./fixture.ts";
 
-describe("one run", () => {
-  test("is the run of its seed, and says what came out", async () => {
+describe("hearsay sim with one seed", () => {
+  test("prints the outcome of the given seed", async () => {
     const { code, stdout, stderr } = await sim(["--seed", "7", "--robots", "5", "--words", "8"]);
     const outcome = simulate({
       ...DEFAULT_SCENARIO,
@@ -33,45 +34,48 @@ describe("one run", () => {
     expect(stdout).toContain("violations  none\n");
   });
 
-  test("names faults that fired and those that never did", async () => {
+  test("reports how often each fault fired and warns about faults that never did", async () => {
     const rules = [
       { kind: "loss", rate: 0.5 },
       { kind: "loss", rate: 0 },
     ] as const;
     const { code, stdout, stderr } = await sim(["--faults", planFile({ rules })]);
     expect(code).toBe(0);
-    expect(stdout).toMatch(/faults {6}lose 50 % of messages: fired \d+ times\n/);
-    expect(stdout).toMatch(/lose 0 % of messages: never fired\n/);
-    expect(stderr).toBe("hearsay: note: this fault never fired: lose 0 % of messages\n");
+    expect(stdout).toMatch(/faults {6}drop 50 % of messages: fired \d+ times\n/);
+    expect(stdout).toMatch(/drop 0 % of messages: never fired\n/);
+    expect(stderr).toBe("hearsay: note: this fault never fired: drop 0 % of messages\n");
   });
 
-  test("--trace shows every step, in words or as JSON lines, and the same trace", async () => {
+  test("--trace prints every step as text or JSON lines without changing the trace hash", async () => {
     const args = ["--robots", "3", "--words", "4", "--loss", "0.3"];
     const { traceHash } = JSON.parse((await sim([...args, "--json"])).stdout) as {
       traceHash: string;
     };
     const { code, stdout } = await sim([...args, "--trace"]);
     expect(code).toBe(0);
-    expect(stdout).toMatch(/^ +0\.000 ms {2}r1 begins life 1 and knows /);
-    expect(stdout).toMatch(/is lost: rule 1, lose 30 % of messages\n/);
+    expect(stdout).toMatch(/^ +0\.000 ms {2}r1 starts generation 1 and knows /);
+    expect(stdout).toMatch(/is dropped: rule 1, drop 30 % of messages\n/);
     expect(stdout.endsWith(`\ntrace ${traceHash}\n`)).toBe(true);
     const lines = (await sim([...args, "--trace", "--json"])).stdout.trimEnd().split("\n");
     const steps = lines.map((line) => JSON.parse(line) as { kind: string });
-    expect(steps[0]).toMatchObject({ kind: "life-began", robot: 0, generation: 1, atMs: 0 });
+    expect(steps[0]).toMatchObject({
+      kind: "generation-started",
+      robot: 0,
+      generation: 1,
+      atMs: 0,
+    });
     expect(steps.at(-1)).toEqual({ kind: "end", traceHash, violations: [] });
   });
 });
 
-describe("a sweep", () => {
-  test("is one JSON object on request, the same with any number of jobs", async () => {
+describe("hearsay sim --seeds", () => {
+  test("--json prints the same result for any number of jobs", async () => {
     const args = ["--seeds", "1..60", "--loss", "0.5", "--truncate", "0.1", "--json"];
     const results = [];
     for (const jobs of ["1", "2"]) {
       const { code, stdout, stderr } = await sim([...args, "--jobs", jobs], fake);
       expect(code).toBe(0);
-      expect(stderr).toBe(
-        "hearsay: note: this fault never fired: cut the end off 10 % of messages\n",
-      );
+      expect(stderr).toBe("hearsay: note: this fault never fired: truncate 10 % of messages\n");
       results.push(JSON.parse(stdout) as Record<string, unknown>);
     }
     expect(results[0]).toMatchObject({
@@ -89,7 +93,7 @@ describe("a sweep", () => {
       messages: 180,
       payloads: 120,
       faultsFired: { loss: 60, truncate: 0 },
-      neverFired: ["cut the end off 10 % of messages"],
+      neverFired: ["truncate 10 % of messages"],
       quiescence: { done: 600, early: 30 },
       failures: 0,
       violations: [],
@@ -98,7 +102,7 @@ describe("a sweep", () => {
     expect(withoutTimes(results[1]!)).toEqual(withoutTimes(results[0]!));
   });
 
-  test("of a swarm has a table of kinds", async () => {
+  test("--swarm prints a table of fault kinds", async () => {
     const { stdout, stderr, code } = await sim(["--seeds", "1..100", "--swarm"], fake);
     expect(code).toBe(0);
     expect(stdout).toMatch(/^simulated {3}100 of 100 seeds \(1\.\.100\), 10 robots, 64 words in /);
@@ -108,8 +112,8 @@ describe("a sweep", () => {
   });
 });
 
-describe("a failure", () => {
-  test("is shrunk, written down, and can be seen again by the command that is printed", async () => {
+describe("hearsay sim failures", () => {
+  test("shrinks and saves a failure, and prints a command that reproduces it", async () => {
     const directory = inFreshDirectory();
     const failing = scripted({ failing: [9, 5], failingRobots: 3 });
     const { code, stdout } = await sim(["--seeds", "1..20", ...failing], fake);
@@ -118,7 +122,7 @@ describe("a failure", () => {
       "violations  in 2 runs\n            seed 5: fake at 2 ms, r2: bad\n            seed 9: fake at 2 ms, r2: bad\n",
     );
     expect(stdout).toContain(
-      "smallest    3 robots, 1 word, 0 rules, without 3 ticks: fake at 2 ms, r2: bad\n",
+      "smallest    3 robots, 1 word, 0 rules, 3 ticks skipped: fake at 2 ms, r2: bad\n",
     );
     const [, path] = /^replay: hearsay sim --replay (\S+)$/m.exec(stdout)!;
     expect(path).toBe("runs/sim-5.json");
@@ -132,14 +136,14 @@ describe("a failure", () => {
     });
     const again = await sim(["--replay", path!], fake);
     expect(again.code).toBe(1);
-    expect(again.stdout).toMatch(/^seed 5: 3 robots, 1 word, 0 rules, without 3 ticks\n/);
+    expect(again.stdout).toMatch(/^seed 5: 3 robots, 1 word, 0 rules, 3 ticks skipped\n/);
     expect(again.stdout).toContain("2.000 ms  VIOLATION at r2: fake: bad\n");
     expect(again.stdout).toMatch(
-      /^the trace is as recorded: [0-9a-f]{16}\nthe violation came again: fake at 2 ms, r2: bad\n$/m,
+      /^trace matches the recording: [0-9a-f]{16}\nviolation reproduced: fake at 2 ms, r2: bad\n$/m,
     );
   });
 
-  test("is named in JSON, and its command on stderr", async () => {
+  test("--json includes the replay path and prints the replay command to stderr", async () => {
     inFreshDirectory();
     const out = "found.json";
     const args = ["--seed", "5", ...scripted({ failing: [5] }), "--json", "--out", out];
@@ -154,7 +158,7 @@ describe("a failure", () => {
     expect(existsSync(out)).toBe(true);
   });
 
-  test("is written as it is with --no-shrink", async () => {
+  test("--no-shrink saves the original scenario", async () => {
     inFreshDirectory();
     const args = ["--seeds", "5", ...scripted({ failing: [5] }), "--no-shrink", "--out", "a.json"];
     const { code } = await sim(args, fake);
@@ -164,23 +168,25 @@ describe("a failure", () => {
     });
   });
 
-  test("of a seed that cannot be part of a file's name gets another one", async () => {
+  test("hashes a seed that is unsafe as a file name", async () => {
     inFreshDirectory();
     const { stdout } = await sim(["--seed", "5 ../x", ...scripted({ failing: [5] })], fake);
     expect(stdout).toMatch(/^replay: hearsay sim --replay runs\/sim-[0-9a-f]{16}\.json$/m);
   });
 
-  test("a thread that dies is told in one line with its seeds", async () => {
+  test("reports a worker crash and its seed range in one line", async () => {
     const args = ["--seeds", "1..8", "--jobs", "1", ...scripted({ dieAt: 7 })];
     const { code, stdout, stderr } = await sim(args, fake);
     expect(code).toBe(1);
     expect(stdout).toMatch(/^simulated {3}6 of 8 seeds/);
-    expect(stderr).toContain("hearsay: the worker of seeds 7..8 died at seed 7: it ended\n");
+    expect(stderr).toContain(
+      "hearsay: the worker for seeds 7..8 crashed at seed 7: worker exited\n",
+    );
   });
 });
 
-describe("settings", () => {
-  test("faults last ten periods, or as long as the plan, or as long as is said", async () => {
+describe("hearsay sim settings", () => {
+  test("ends faults after ten periods, at the end of the plan or at --fault-ms", async () => {
     expect(await endOf("--loss", "0.1")).toBe(1000);
     expect(await endOf("--loss", "0.1", "--gossip-ms", "50")).toBe(500);
     expect(await endOf("--loss", "0.1", "--fault-ms", "70")).toBe(70);
@@ -199,7 +205,7 @@ describe("settings", () => {
     [2, 3 * 222_400_000, 2],
     [8, 222_400_000, 1],
   ] as const)(
-    "with %i jobs and %i bytes of memory there are %i threads",
+    "--jobs %i with %i bytes of memory uses %i threads",
     async ([jobs, memoryBytes, expected]) => {
       const simulation = await checkSimulation(simCommand(), { ...FLAGS, jobs }, { memoryBytes });
       expect(simulation.jobs).toBe(expected);
@@ -207,7 +213,7 @@ describe("settings", () => {
   );
 });
 
-/** What commander makes of a command line. */
+/** Flags as parsed by commander. */
 const FLAGS: SimFlags = {
   system: "secret",
   robots: 100_000,
@@ -221,7 +227,7 @@ const FLAGS: SimFlags = {
   shrink: true,
 };
 
-/** When faults end in a small run with these flags. */
+/** Returns the time at which faults end in a small run with these flags. */
 async function endOf(...args: string[]): Promise<number> {
   const { stdout } = await sim(["--robots", "2", "--words", "1", "--trace", "--json", ...args]);
   const steps = stdout
@@ -231,7 +237,7 @@ async function endOf(...args: string[]): Promise<number> {
   return steps.find(({ kind }) => kind === "healed")!.atMs;
 }
 
-/** A result without what depends on the machine. */
+/** Zeroes the timing fields, which depend on the machine. */
 function withoutTimes(result: Record<string, unknown>): Record<string, unknown> {
   return { ...result, elapsedMs: 0, seedsPerSec: 0, eventsPerSec: 0 };
 }

@@ -1,0 +1,118 @@
+/** Tests the `hearsay mesh` command and its shell. */
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+
+import { tempDirectory, hearsay, startHearsay } from "../../support/hearsay.ts";
+import { waitForConvergence, MeshCommand, waitFor, startMesh } from "../../support/mesh_command.ts";
+
+test.each([
+  ["cannot join through localhost: missing bootstrap port", ["localhost"]],
+  ["cannot read the key file /nowhere: no such file", ["--key-file", "/nowhere"]],
+  ["cannot use the key file /dev/null: the file contains no keys", ["--key-file", "/dev/null"]],
+  [
+    "cannot listen on 0.0.0.0:0 without --key-file: the address is reachable from other machines",
+    ["--bind", "0.0.0.0"],
+  ],
+])("exits with a usage error: %s", async (problem, args) => {
+  const { code, stderr } = await hearsay(["mesh", "a", "0", ...args]);
+  expect([code, stderr]).toEqual([2, `hearsay: ${problem}\n`]);
+});
+
+test("rejects a short key and names the key file", async () => {
+  const file = join(tempDirectory(), "keys");
+  writeFileSync(file, "a key that is long enough\nshort\n");
+  const { code, stderr } = await hearsay(["mesh", "a", "0", "--key-file", file]);
+  const problem = "a key must have at least 12 characters, got 5";
+  expect([code, stderr]).toEqual([2, `hearsay: cannot use the key file ${file}: ${problem}\n`]);
+});
+
+test("exits with an error if the seed peer has the same ID", async () => {
+  const first = new MeshCommand("a", "0");
+  await first.request("set x 1");
+  const { address } = (await first.request("status")) as { address: string };
+  const { finished } = startHearsay(["mesh", "a", "0", ...address.split(":")], { hasInput: true });
+  const { code, stderr } = await finished;
+  const problem = "cannot join the mesh: another node is named a";
+  expect([code, stderr]).toEqual([1, `hearsay: ${problem}\n`]);
+  expect(await first.list()).toEqual({ x: 1 });
+});
+
+test("parses quoted arguments and prints output that can be entered again", async () => {
+  const { process, finished } = startHearsay(["mesh", "a", "0"], { hasInput: true });
+  const lines = ['set "two words" a  b', "set five 5", 'set text "5"', 'get "two words"', "list"];
+  process.stdin!.end(`${lines.join("\n")}\npartition missing\n`);
+  const { stdout } = await finished;
+  expect(stdout.split("\n").slice(3)).toEqual([
+    "a  b",
+    "five = 5",
+    'text = "5"',
+    '"two words" = a  b',
+    'unknown member "missing"; type "peers" to list members',
+    "",
+  ]);
+});
+
+test("piped commands wait for the initial sync and flush writes before exit", async () => {
+  const first = new MeshCommand("a", "0");
+  await first.request("set message hello");
+  const { address } = (await first.request("status")) as { address: string };
+  const seed = address.split(":");
+  const { process, finished } = startHearsay(["mesh", "b", "0", ...seed], { hasInput: true });
+  process.stdin!.end("get message\nset x 1\n");
+  const { code, stdout, stderr } = await finished;
+  expect({ code, stdout, stderr }).toEqual({ code: 0, stdout: "hello\nok\n", stderr: "" });
+  expect(await first.list()).toEqual({ message: "hello", x: 1 });
+});
+
+test("exits with 1 on invalid commands and an unresponsive seed", async () => {
+  const { process, finished } = startHearsay(["mesh", "b", "0", "127.0.0.1", "9"], {
+    hasInput: true,
+  });
+  process.stdin!.end("foo\nset x 1e999\n");
+  const { code, stdout, stderr } = await finished;
+  expect(code).toBe(1);
+  expect(stdout).toMatch(/^unknown command "foo".*\nvalue must be JSON .* got Infinity\n$/);
+  expect(stderr).toMatch(/^hearsay: no response from 127.0.0.1:9: .*\n$/);
+});
+
+test("prints a message when there are no entries or no key file", async () => {
+  const { process, finished } = startHearsay(["mesh", "a", "0"], { hasInput: true });
+  process.stdin!.end("list\nlist x\nkeys\nset x 1\nlist\n");
+  const { stdout } = await finished;
+  expect(stdout.split("\n")).toEqual([
+    "no keys yet",
+    "no keys with prefix x",
+    "cannot reload keys: the node was started without --key-file",
+    "ok",
+    "x = 1",
+    "",
+  ]);
+});
+
+test("the keys command reloads the key file on a running node", async () => {
+  const file = join(tempDirectory(), "keys");
+  const [old, next] = ["the old passphrase", "the new passphrase"];
+  writeFileSync(file, `${old}\n`);
+  const nodes = await startMesh(["a", "b"], "--key-file", file);
+  for (const lines of [[old, next], [next, old], [next]]) {
+    writeFileSync(file, lines.join("\n"));
+    for (const node of nodes) expect(await node.request("keys")).toBe(lines.length);
+  }
+  const { address } = (await nodes[0]!.request("status")) as { address: string };
+  const late = new MeshCommand("c", "0", ...address.split(":"), "--key-file", file);
+  await late.request("set c 1");
+  await waitFor(async () => expect(await waitForConvergence([...nodes, late])).toEqual({ c: 1 }));
+  writeFileSync(file, "");
+  expect(await late.request("keys")).toEqual({
+    error: `cannot use the key file ${file}: the file contains no keys`,
+  });
+});
+
+test("prints a storage error as one line", async () => {
+  const directory = tempDirectory();
+  const file = join(directory, "journal");
+  writeFileSync(file, "not a journal");
+  const { code, stderr } = await hearsay(["mesh", "a", "0", "--dir", directory]);
+  expect([code, stderr]).toEqual([1, `hearsay: cannot read ${file}: not a journal file\n`]);
+});

@@ -1,0 +1,150 @@
+/** Tests `hearsay kill` and `hearsay stop` with simulated hosts. test/e2e covers real processes. */
+import { describe, expect, test } from "vitest";
+
+import { ControlReader } from "../../../coordinator/run/host/control.ts";
+import type { RosterEntry } from "../../../robots/redis/run_config.ts";
+import { eventually } from "../../support/eventually.ts";
+import { command, waitForLeasePolls, type TestRun, makeRun, r1, r2 } from "../fixture.ts";
+
+const entry = (generation: number, state: RosterEntry["state"]): RosterEntry => ({
+  host: "box",
+  pid: 100 + generation,
+  generation,
+  state,
+});
+
+/** Creates a run in which r1 is running on a remote host. */
+async function makeHosted(): Promise<TestRun> {
+  const testRun = await makeRun();
+  await testRun.store.setRoster(r1, entry(1, "running"));
+  await testRun.leases.acquire(r1, "box/1");
+  return testRun;
+}
+
+/** Waits until the kill command appears in the control stream. */
+async function waitForKillCommand({ store }: TestRun): Promise<void> {
+  await eventually(async () => (await store.redis.xlen(store.keys.control)) > 0);
+}
+
+describe("kill", () => {
+  test("waits for the robot to restart and prints the new process", async () => {
+    const testRun = await makeHosted();
+    const reader = new ControlReader(testRun.store.redis, testRun.store.keys);
+    await reader.read();
+    const result = command("kill", testRun.run, "r1");
+    await waitForKillCommand(testRun);
+    expect(await reader.read()).toEqual([{ command: "kill", robot: "r1" }]);
+    await testRun.store.setRoster(r1, entry(1, "restarting"));
+    await testRun.leases.release(r1, "box/1");
+    await waitForLeasePolls(3);
+    await testRun.leases.acquire(r1, "box/1");
+    await testRun.store.setRoster(r1, entry(2, "running"));
+    expect(await result).toEqual({
+      code: 0,
+      stdout:
+        "killed r1 (process 101 on box, generation 1); restarted as process 102 on box, generation 2\n",
+      stderr: "",
+    });
+  });
+
+  test("reports a pending restart", async () => {
+    const testRun = await makeHosted();
+    await testRun.store.redis.persist(testRun.store.keys.lease(r1));
+    const result = command("kill", testRun.run, "r1");
+    await waitForKillCommand(testRun);
+    await testRun.store.setRoster(r1, entry(1, "restarting"));
+    expect((await result).stdout).toBe(
+      "killed r1 (process 101 on box, generation 1); restart pending\n",
+    );
+  });
+
+  test("reports an exhausted restart budget", async () => {
+    const testRun = await makeHosted();
+    await testRun.store.redis.persist(testRun.store.keys.lease(r1));
+    const result = command("kill", testRun.run, "r1", "--json");
+    await waitForKillCommand(testRun);
+    await testRun.store.setRoster(r1, entry(1, "failed"));
+    expect(JSON.parse((await result).stdout)).toMatchObject({
+      run: testRun.run,
+      robot: "r1",
+      before: { generation: 1, state: "running" },
+      after: { generation: 1, state: "failed" },
+    });
+  });
+
+  test("fails when the host does not execute the command", async () => {
+    const testRun = await makeHosted();
+    await testRun.store.redis.persist(testRun.store.keys.lease(r1));
+    const { code, stdout, stderr } = await command("kill", testRun.run, "r1");
+    expect(stderr).toBe(
+      "hearsay: r1 still appears to be running 4000 ms after the kill; its lease holder box/1 may be hung\n",
+    );
+    expect({ code, stdout }).toEqual({ code: 1, stdout: "" });
+  });
+
+  test.for([
+    ["r9", /^hearsay: cannot kill r9: run \S+ has no robot r9 \(robots: r1, r2\)\n$/],
+    ["r2", /^hearsay: cannot kill r2: the robot is not running\n$/],
+  ] as const)("fails for an unknown or stopped robot (%s)", async ([robot, problem]) => {
+    const testRun = await makeHosted();
+    const { code, stderr } = await command("kill", testRun.run, robot);
+    expect(stderr).toMatch(problem);
+    expect(code).toBe(1);
+    expect(await testRun.store.redis.xlen(testRun.store.keys.control)).toBe(0);
+  });
+
+  test("fails when the run has ended", async () => {
+    const testRun = await makeHosted();
+    await testRun.store.end("stopped");
+    const { code, stderr } = await command("kill", testRun.run, "r1");
+    expect(stderr).toBe(
+      `hearsay: cannot kill r1: run ${testRun.run} is not active (state: stopped)\n`,
+    );
+    expect(code).toBe(1);
+  });
+});
+
+describe("stop", () => {
+  test("stops the run and waits until all leases are released", async () => {
+    const testRun = await makeHosted();
+    await testRun.leases.acquire(r2, "box/1");
+    const result = command("stop", testRun.run);
+    await eventually(async () => (await testRun.store.describe())?.state === "stopped");
+    await waitForLeasePolls(3);
+    await testRun.leases.release(r1, "box/1");
+    await testRun.leases.release(r2, "box/1");
+    const { code, stdout, stderr } = await result;
+    expect(stdout).toMatch(
+      new RegExp(`^stopped ${testRun.run}: 2 of 2 robots exited in \\d+ ms\n$`),
+    );
+    expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
+    expect((await testRun.store.runFields())["reason"]).toBe("stopped by hearsay stop");
+  });
+
+  test.for(["won", "failed", "stopped"] as const)(
+    "does not modify a run whose state is already %s",
+    async (state) => {
+      const testRun = await makeRun();
+      await testRun.store.end(state, { reason: "original reason" });
+      const { code, stdout } = await command("stop", testRun.run);
+      expect(stdout).toBe(`run ${testRun.run} has already ended: ${state}\n`);
+      expect(code).toBe(0);
+      expect(await testRun.store.runFields()).toMatchObject({ state, reason: "original reason" });
+    },
+  );
+
+  test("fails and lists the robots that do not exit", async () => {
+    const testRun = await makeHosted();
+    await testRun.store.redis.persist(testRun.store.keys.lease(r1));
+    const { code, stdout, stderr } = await command("stop", testRun.run, "--json");
+    expect(JSON.parse(stdout)).toMatchObject({
+      run: testRun.run,
+      stopped: true,
+      state: "stopped",
+      robots: 1,
+      left: { r1: "box/1" },
+    });
+    expect(stderr).toMatch(/some robots of \S+ are still running after \d+ ms: r1 \(box\/1\)\n$/);
+    expect(code).toBe(1);
+  });
+});

@@ -1,0 +1,50 @@
+/**
+ * Tests `hearsay sim --system FILE`: finding and replaying a bug, and rejecting invalid modules.
+ */
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+
+import { tempDirectory } from "../../support/hearsay.ts";
+import { inFreshDirectory, sim } from "./fixture.ts";
+
+const COUNTER = join(import.meta.dirname, "../../../docs/examples/counter.ts");
+
+test("finds the counter's bug and replays it from another directory", async () => {
+  const directory = inFreshDirectory();
+  const found = await sim(["--system", COUNTER, "--swarm", "--seeds", "1..60", "--jobs", "1"]);
+  expect(found.code).toBe(1);
+  expect(found.stdout).toContain(`system ${COUNTER}`);
+  expect(found.stdout).toMatch(/smallest {4}\d robots?, 1 rule/);
+  const [, replay] = /replay: hearsay sim --replay (\S+)/.exec(found.stdout)!;
+  inFreshDirectory();
+  const again = await sim(["--replay", join(directory, replay!)]);
+  expect(again.code).toBe(1);
+  expect(again.stdout).toContain("trace matches the recording");
+  expect(again.stdout).toContain('executes "add": 1');
+});
+
+test("passes without faults and includes the system path in the report", async () => {
+  const result = await sim(["--system", COUNTER, "--robots", "3", "--json", "--jobs", "1"]);
+  expect(result.code).toBe(0);
+  expect(JSON.parse(result.stdout)).toMatchObject({ system: COUNTER, robots: 3, failures: 0 });
+});
+
+test.each([
+  ["export default 7;", "got undefined for create"],
+  ["export const x = 7;", "got no default export for create"],
+  ["export default { create() {}, operation() {}, converged() {} };", "for invariants"],
+  ["throw new Error('no');", "import failed: Error: no"],
+])("rejects the invalid system module %j with a reason", async (code, problem) => {
+  const file = join(tempDirectory(), "system.mjs");
+  writeFileSync(file, code);
+  const result = await sim(["--system", file]);
+  expect(result.code).toBe(2);
+  expect(result.stderr).toContain(`cannot load system ${file}: `);
+  expect(result.stderr).toContain(problem);
+});
+
+test("rejects secret-only options for a custom system", async () => {
+  const result = await sim(["--system", COUNTER, "--words", "3"]);
+  expect(result).toMatchObject({ code: 2, stderr: expect.stringContaining("--words") });
+});
