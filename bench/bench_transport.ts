@@ -1,5 +1,5 @@
 /**
- * The transport that robots use: Redis Streams behind a fault layer without rules.
+ * The robots' transport stack: Redis Streams behind a fault layer with no rules.
  *
  * @module
  */
@@ -9,17 +9,17 @@ import { FaultyTransport } from "../robots/faults/faulty_transport.ts";
 import { RedisStreamsTransport } from "../robots/transport/redis/redis_streams.ts";
 import type { Transport } from "../robots/transport/transport.ts";
 
-/** More than any bench leaves unread: refusing messages is not what is measured. */
+/** Inbox limit, high enough that no benchmark has messages rejected. */
 const INBOX_ENTRIES_MAX = 10_000_000;
 
-/** Connects the transport of `self`; `medium` keeps benches apart in one Redis. */
+/** Opens a transport for `self`. `namespace` separates benchmarks that share a Redis server. */
 export async function openTransport(options: {
   redisUrl: string;
   self: RobotId;
-  medium: string;
+  namespace: string;
   packing: boolean;
 }): Promise<{ transport: Transport; end: () => Promise<void> }> {
-  const { redisUrl, self, medium, packing } = options;
+  const { redisUrl, self, namespace, packing } = options;
   const commands = connect(redisUrl, { role: "commands" });
   const blocking = connect(redisUrl, { role: "blocking" });
   await Promise.all([whenReady(commands), whenReady(blocking)]);
@@ -27,7 +27,7 @@ export async function openTransport(options: {
     self,
     commands,
     blocking,
-    inboxKey: (robot) => `hearsay:${medium}:inbox:{${robot}}`,
+    inboxKey: (robot) => `hearsay:${namespace}:inbox:{${robot}}`,
     inboxEntriesMax: INBOX_ENTRIES_MAX,
     packing,
   });

@@ -1,15 +1,15 @@
 /**
- * What a benchmark is: figures of ours beside a baseline that was measured in the same run.
+ * Benchmark types. Each result is paired with a baseline measured in the same run.
  *
  * @module
  */
 
 export interface BenchContext {
-  /** For this bench alone. */
+  /** URL of the private Redis server. */
   readonly redisUrl: string;
-  /** The process of that Redis, so that its CPU can be counted. */
+  /** PID of the Redis server, for measuring its CPU usage. */
   readonly redisPid: number;
-  /** Fewer and shorter rounds: to see that everything works, not for quoting. */
+  /** Runs fewer, shorter rounds as a smoke test. The results are not reliable. */
   readonly quick: boolean;
   /** Shows the current step. */
   readonly progress: (step: string) => void;
@@ -17,24 +17,24 @@ export interface BenchContext {
 
 export interface Benchmark {
   readonly name: string;
-  /** One line for `--help`. */
-  readonly about: string;
+  /** One-line description for `--help`. */
+  readonly description: string;
   run(context: BenchContext): Promise<Row[]>;
 }
 
-export interface Mark {
-  readonly sense: "at least" | "at most";
+export interface Target {
+  readonly direction: "at least" | "at most";
   readonly limit: number;
 }
 
 export interface Row {
-  readonly what: string;
+  readonly label: string;
   readonly ours: string;
-  /** The figure that it is held against, with its unit; empty when there is none. */
+  /** Baseline result with its unit, or an empty string if there is none. */
   readonly baseline: string;
-  /** What the mark is about: most often ours over the baseline. */
+  /** Value compared with the target, usually the ratio of our result to the baseline. */
   readonly value: number;
-  /** How the value is written: `0.91x`, `3 %`. @default "x" */
+  /** Unit of `value`. @default "x" */
   readonly unit?:
     | "x"
     | "%"
@@ -48,22 +48,22 @@ export interface Row {
     | "seeds/min"
     | "thousand/s"
     | "frames/s";
-  /** Lowest and highest value of the rounds, where there are several. */
+  /** Minimum and maximum across rounds. */
   readonly range?: readonly [number, number];
-  /** Absent for figures that only inform. */
-  readonly mark?: Mark;
+  /** Omitted for informational rows. */
+  readonly target?: Target;
 }
 
-/** Whether the mark of `row` is reached; `undefined` when it has none. */
-export function isReached({ value, mark }: Row): boolean | undefined {
-  if (mark === undefined) return undefined;
-  return mark.sense === "at least" ? value >= mark.limit : value <= mark.limit;
+/** Returns whether the row meets its target, or `undefined` if it has no target. */
+export function meetsTarget({ value, target }: Row): boolean | undefined {
+  if (target === undefined) return undefined;
+  return target.direction === "at least" ? value >= target.limit : value <= target.limit;
 }
 
-export function atLeast(limit: number): Mark {
-  return { sense: "at least", limit };
+export function atLeast(limit: number): Target {
+  return { direction: "at least", limit };
 }
 
-export function atMost(limit: number): Mark {
-  return { sense: "at most", limit };
+export function atMost(limit: number): Target {
+  return { direction: "at most", limit };
 }

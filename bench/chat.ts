@@ -1,5 +1,6 @@
 /**
- * A chat of 100,000 messages: moderation, and what is kept on disk, beside the library alone and lines of JSON.
+ * Benchmarks chat moderation against the bare matcher library, and storage of 100,000 messages
+ * against JSON Lines.
  *
  * @module
  */
@@ -20,27 +21,27 @@ import { type ChatEvent, type Message, readEvent } from "../apps/chat/core/event
 import { Moderator } from "../apps/chat/core/moderation/moderator.ts";
 import { searchFor } from "../apps/chat/core/search.ts";
 import { atLeast, atMost, type BenchContext, type Benchmark, type Row } from "./benchmark.ts";
-import { inTurns, ratio } from "./rounds.ts";
-import { median, quantile, range } from "./statistics.ts";
+import { interleave, ratio } from "./rounds.ts";
+import { median, quantile, range } from "../tools/statistics.ts";
 import { cpuMs, inThousands, perSecond, wallMs } from "./timing.ts";
 
 const MESSAGES = 100_000;
 
-/** Each says something when its last words are durable. */
+/** Concurrent writers. Each appends a message once its previous one is durable. */
 const WRITERS = 100;
 
-/** Lines with an fsync each. */
+/** Number of lines the baseline writes, with one fsync per line. */
 const LINES = 200;
 
 const AUTHORS = ["ann", "bob", "carol", "dave"];
 
 const TEXTS = [
-  "has anybody seen the new release?",
+  "has anyone seen the new release?",
   "ok",
   "It looks good to me, thanks! I shall try it on the train to Scunthorpe tomorrow morning.",
   "Привет, как дела?",
   "see you at 7:45 👋🏽",
-  "what a load of sh1t that was",
+  "label a load of sh1t that was",
   "¿Alguien tiene un minuto para mirar esto? No encuentro el error en la última versión.",
 ];
 
@@ -48,7 +49,7 @@ const RARE = "needle";
 
 export const chat: Benchmark = {
   name: "chat",
-  about: "a chat of 100,000 messages: moderation, disk, rewinding",
+  description: "moderation, storage and rewind for a chat with 100,000 messages",
   async run(context) {
     return [await moderation(context), ...(await storage(context))];
   },
@@ -62,54 +63,55 @@ async function moderation({ quick, progress }: BenchContext): Promise<Row> {
     ...englishRecommendedTransformers,
   });
   const count = quick ? 2000 : 20_000;
-  const { ours, bare } = await inTurns(quick ? 1 : 7, {
-    ours: () => perSecond(count, cpuMs, () => each(count, (text) => moderator.judge(text))),
-    bare: () => perSecond(count, cpuMs, () => each(count, (text) => library.getAllMatches(text))),
+  const { ours, bare } = await interleave(quick ? 1 : 7, {
+    ours: () => perSecond(count, cpuMs, () => forEachText(count, (text) => moderator.check(text))),
+    bare: () =>
+      perSecond(count, cpuMs, () => forEachText(count, (text) => library.getAllMatches(text))),
   });
   return {
-    what: "messages judged on a core",
+    label: "messages moderated per core",
     ours: inThousands(ours),
-    baseline: `${inThousands(bare)} the library alone`,
+    baseline: `${inThousands(bare)} bare matcher`,
     value: median(ours) / 1000,
     range: range(ours.map((rate) => rate / 1000)),
     unit: "thousand/s",
-    mark: atLeast(5),
+    target: atLeast(5),
   };
 }
 
 async function storage({ quick, progress }: BenchContext): Promise<Row[]> {
-  // Not in /tmp, which may be memory.
+  // Avoid /tmp, which may be a tmpfs.
   const directory = mkdtempSync(join(import.meta.dirname, "bench-chat-"));
   const lines = join(directory, "lines");
   const events = Array.from({ length: MESSAGES }, (_, i) => messageOf(i));
   try {
     const rounds = quick ? 1 : 5;
     progress("acknowledged messages");
-    const said = await inTurns(rounds, {
-      ours: () => perSecond(MESSAGES, wallMs, () => say(join(directory, "said"), events)),
+    const appended = await interleave(rounds, {
+      ours: () => perSecond(MESSAGES, wallMs, () => appendAll(join(directory, "journal"), events)),
       lines: () => perSecond(LINES, wallMs, () => writeLines(lines, events.slice(0, LINES), 1)),
     });
     writeLines(lines, events, MESSAGES);
     progress("start");
-    const started = await inTurns(rounds, {
-      ours: () => cpuOf(() => start(readJournal(join(directory, "said")))),
+    const started = await interleave(rounds, {
+      ours: () => cpuOf(() => start(readJournal(join(directory, "journal")))),
       lines: () => cpuOf(() => start(readLines(lines))),
     });
     progress("search");
-    const found = await inTurns(rounds, {
-      ours: () => cpuOf(() => search(readJournal(join(directory, "said")))),
+    const found = await interleave(rounds, {
+      ours: () => cpuOf(() => search(readJournal(join(directory, "journal")))),
       lines: () => cpuOf(() => search(readLines(lines))),
     });
     progress("rewind");
     return [
       {
-        what: `acknowledged, ${WRITERS} writers`,
-        ours: inThousands(said.ours),
-        baseline: `${inThousands(said.lines)} lines of JSON, one fsync each`,
-        ...ratio(said.ours, said.lines),
+        label: `acknowledged, ${WRITERS} writers`,
+        ours: inThousands(appended.ours),
+        baseline: `${inThousands(appended.lines)} JSON Lines, one fsync each`,
+        ...ratio(appended.ours, appended.lines),
       },
-      timeRow(`start with ${MESSAGES}`, started, "from lines of JSON"),
-      timeRow(`search in ${MESSAGES} on disk`, found, "in lines of JSON"),
+      timeRow(`startup with ${MESSAGES} messages`, started, "JSON Lines"),
+      timeRow(`search of ${MESSAGES} messages on disk`, found, "JSON Lines"),
       rewindRow(events, quick ? 20 : 200),
     ];
   } finally {
@@ -117,7 +119,7 @@ async function storage({ quick, progress }: BenchContext): Promise<Row[]> {
   }
 }
 
-async function say(directory: string, events: readonly ChatEvent[]): Promise<void> {
+async function appendAll(directory: string, events: readonly ChatEvent[]): Promise<void> {
   rmSync(directory, { recursive: true, force: true });
   const journal = await ChatJournal.open(directory);
   let next = 0;
@@ -144,7 +146,7 @@ function search(events: Iterable<ChatEvent>): void {
   expectCount(count, 1);
 }
 
-/** To any point of the past, for all projections. */
+/** Measures how long it takes to rebuild all projections at an arbitrary past message. */
 function rewindRow(events: readonly ChatEvent[], count: number): Row {
   const conversation = new Conversation();
   for (const event of events) conversation.receive(event, 0);
@@ -154,22 +156,22 @@ function rewindRow(events: readonly ChatEvent[], count: number): Row {
     return wallMs() - startMs;
   });
   return {
-    what: "rewind to any message, p99",
+    label: "rewind to any message, p99",
     ours: `${quantile(times, 0.99).toFixed(1)} ms`,
     baseline: `${median(times).toFixed(1)} ms p50`,
     value: quantile(times, 0.99),
     unit: "ms",
-    mark: atMost(100),
+    target: atMost(100),
   };
 }
 
 function timeRow(
-  what: string,
+  label: string,
   { ours, lines }: { ours: readonly number[]; lines: readonly number[] },
   baseline: string,
 ): Row {
   return {
-    what,
+    label,
     ours: `${median(ours).toFixed(0)} ms`,
     baseline: `${median(lines).toFixed(0)} ms ${baseline}`,
     ...ratio(ours, lines),
@@ -188,15 +190,15 @@ function messageOf(i: number): Message {
   return { kind: "message", author, seq, seen, orderMs: i + 1, wallMs: i + 1, signature, text };
 }
 
-function each(count: number, act: (text: string) => void): void {
-  for (let i = 0; i < count; i++) act(`${TEXTS[i % TEXTS.length]} ${i}`);
+function forEachText(count: number, action: (text: string) => void): void {
+  for (let i = 0; i < count; i++) action(`${TEXTS[i % TEXTS.length]} ${i}`);
 }
 
-/** @param together Lines in one write. */
-function writeLines(path: string, events: readonly ChatEvent[], together: number): void {
+/** Writes events as JSON Lines, with one fsync per `batchSize` lines. */
+function writeLines(path: string, events: readonly ChatEvent[], batchSize: number): void {
   const file = openSync(path, "w");
-  for (let i = 0; i < events.length; i += together) {
-    const lines = events.slice(i, i + together).map((event) => `${JSON.stringify(event)}\n`);
+  for (let i = 0; i < events.length; i += batchSize) {
+    const lines = events.slice(i, i + batchSize).map((event) => `${JSON.stringify(event)}\n`);
     appendFileSync(file, lines.join(""));
     fdatasyncSync(file);
   }
@@ -208,13 +210,13 @@ function* readLines(path: string): Generator<ChatEvent> {
     yield readEvent(JSON.parse(line))!;
 }
 
-function expectCount(got: number, wanted: number): void {
-  if (got !== wanted) throw new Error(`${wanted} messages should be there: ${got} are`);
+function expectCount(actual: number, expected: number): void {
+  if (actual !== expected) throw new Error(`expected ${expected} messages, got ${actual}`);
 }
 
-/** Milliseconds of CPU time. */
-function cpuOf(act: () => void): number {
+/** Returns the CPU time of `action` in milliseconds. */
+function cpuOf(action: () => void): number {
   const startMs = cpuMs();
-  act();
+  action();
   return cpuMs() - startMs;
 }

@@ -1,7 +1,6 @@
 /**
- * How long it takes to judge a history: valid ones, some with one error, and some with errors
- * everywhere. The baseline is parsing the lines of the same history, which every judge has to do
- * first.
+ * Benchmarks the checkers on histories with zero, one or many anomalies. The baseline is the time
+ * to parse the same history, which any checker must do first.
  *
  * @module
  */
@@ -9,52 +8,52 @@ import { atMost, type BenchContext, type Benchmark, type Row } from "./benchmark
 import type { DatabaseFault, DatabaseShape, Fault, RegisterShape } from "./checkers_histories.ts";
 import type { CheckerReply, CheckerRequest } from "./checkers_peer.ts";
 import { Peer } from "./peer.ts";
-import { median, range } from "./statistics.ts";
+import { median, range } from "../tools/statistics.ts";
 
 const OPERATIONS = 10_000;
 const OPERATIONS_MS_MAX = 100;
-/** Histories of each shape, with seeds of their own, after one that warms up. */
+/** Number of seeds per history shape, excluding one warm-up seed. */
 const SEEDS = 7;
 
 const TRANSACTIONS = 1_000_000;
 const TRANSACTIONS_S_MAX = 10;
 
-/** To make, judge and parse a million transactions, on a busy machine. */
-const PATIENCE_MS = 120_000;
+/** Timeout for generating, checking and parsing a million transactions on a busy machine. */
+const TIMEOUT_MS = 120_000;
 
-const REGISTERS: readonly (readonly [unique: boolean, infoShare: number, fault: Fault])[] = [
-  [true, 0, "sound"],
-  [true, 0.05, "sound"],
+const REGISTERS: readonly (readonly [unique: boolean, infoRate: number, fault: Fault])[] = [
+  [true, 0, "valid"],
+  [true, 0.05, "valid"],
   [true, 0, "one bad read"],
   [true, 0.05, "one bad read"],
-  [true, 0.05, "bad everywhere"],
-  [false, 0, "sound"],
-  [false, 0.05, "sound"],
-  [false, 0, "bad everywhere"],
+  [true, 0.05, "many bad reads"],
+  [false, 0, "valid"],
+  [false, 0.05, "valid"],
+  [false, 0, "many bad reads"],
 ];
 
 const DATABASES: readonly (readonly [write: DatabaseShape["write"], fault: DatabaseFault])[] = [
-  ["append", "sound"],
-  ["append", "slips"],
+  ["append", "valid"],
+  ["append", "rarely stale"],
   ["append", "interleaved"],
   ["append", "overwrites"],
   ["append", "stale"],
-  ["w", "sound"],
+  ["w", "valid"],
   ["w", "interleaved"],
   ["w", "stale"],
 ];
 
 export const checkers: Benchmark = {
   name: "checkers",
-  about: "judging histories, sound and bad: linearizability and transactions, against parsing them",
+  description: "linearizability and transaction checkers vs. parsing the history",
   run,
 };
 
 async function run({ quick, progress }: BenchContext): Promise<Row[]> {
   const rows: Row[] = [];
-  for (const [unique, infoShare, fault] of REGISTERS) {
-    progress(`a register, ${fault}`);
-    rows.push(await registerRow({ operations: OPERATIONS, unique, infoShare, fault }, quick));
+  for (const [unique, infoRate, fault] of REGISTERS) {
+    progress(`register, ${fault}`);
+    rows.push(await registerRow({ operations: OPERATIONS, unique, infoRate, fault }, quick));
   }
   for (const [write, fault] of DATABASES) {
     progress(`${write}, ${fault}`);
@@ -65,43 +64,43 @@ async function run({ quick, progress }: BenchContext): Promise<Row[]> {
 }
 
 async function registerRow(register: RegisterShape, quick: boolean): Promise<Row> {
-  const { operations, unique, infoShare, fault } = register;
+  const { operations, unique, infoRate, fault } = register;
   const replies: CheckerReply[] = [];
   const peer = new Peer("checkers_peer.ts", {});
   try {
     for (let seed = 0; seed <= (quick ? 2 : SEEDS); seed++) {
-      const reply = await ask(peer, { register, seed });
+      const reply = await sendRequest(peer, { register, seed });
       if (seed > 0) replies.push(reply);
     }
   } finally {
     await peer.end();
   }
-  const values = unique ? "values of their own" : "five values";
-  const judgedMs = replies.map((reply) => reply.judgedMs);
+  const values = unique ? "unique values" : "five values";
+  const checkMs = replies.map((reply) => reply.checkMs);
   return {
-    what: `register, ${operations} operations, ${values}, ${infoShare * 100} % info, ${fault}`,
+    label: `register, ${operations} operations, ${values}, ${infoRate * 100} % info, ${fault}`,
     ...againstParsing(replies),
-    value: median(judgedMs),
-    range: range(judgedMs),
+    value: median(checkMs),
+    range: range(checkMs),
     unit: "ms",
-    mark: atMost(OPERATIONS_MS_MAX),
+    target: atMost(OPERATIONS_MS_MAX),
   };
 }
 
-async function databaseRow(database: DatabaseShape, isMarked: boolean): Promise<Row> {
+async function databaseRow(database: DatabaseShape, hasTarget: boolean): Promise<Row> {
   const { transactions, write, fault } = database;
   const peer = new Peer("checkers_peer.ts", {});
   try {
-    const reply = await ask(peer, { database, seed: 1 });
+    const reply = await sendRequest(peer, { database, seed: 1 });
     const { ours, baseline } = againstParsing([reply]);
     const workload = write === "append" ? "list-append" : "rw-register";
     return {
-      what: `${workload}, ${transactions} transactions, ${fault}`,
+      label: `${workload}, ${transactions} transactions, ${fault}`,
       ours: `${ours}, ${(reply.peakMb / 1024).toFixed(2)} GB`,
       baseline,
-      value: reply.judgedMs / 1000,
+      value: reply.checkMs / 1000,
       unit: "s",
-      ...(isMarked ? { mark: atMost(TRANSACTIONS_S_MAX) } : {}),
+      ...(hasTarget ? { target: atMost(TRANSACTIONS_S_MAX) } : {}),
     };
   } finally {
     await peer.end();
@@ -109,7 +108,7 @@ async function databaseRow(database: DatabaseShape, isMarked: boolean): Promise<
 }
 
 function againstParsing(replies: readonly CheckerReply[]): Pick<Row, "ours" | "baseline"> {
-  const ratio = median(replies.map(({ judgedMs, parsedMs }) => judgedMs / parsedMs));
+  const ratio = median(replies.map(({ checkMs, parsedMs }) => checkMs / parsedMs));
   const verdicts = new Set(replies.map(({ valid }) => String(valid)));
   return {
     ours: `${[...verdicts].join("/")}, ${ratio.toFixed(1)}x parsing`,
@@ -117,6 +116,6 @@ function againstParsing(replies: readonly CheckerReply[]): Pick<Row, "ours" | "b
   };
 }
 
-function ask(peer: Peer, request: CheckerRequest): Promise<CheckerReply> {
-  return peer.ask<CheckerReply>(request, PATIENCE_MS);
+function sendRequest(peer: Peer, request: CheckerRequest): Promise<CheckerReply> {
+  return peer.request<CheckerReply>(request, TIMEOUT_MS);
 }

@@ -1,6 +1,5 @@
 /**
- * Histories for the bench of the checkers: what clients of a register, or of a database, see of a system
- * that is sound, has slipped once, or knows no order at all.
+ * Generates register and database histories, with and without anomalies, for the checker benchmark.
  *
  * @module
  */
@@ -9,52 +8,52 @@ import { type Random, randomBelow, seededRandom } from "../robots/engine/random.
 
 const CLIENTS = 10;
 
-/** Number of values that are written, unless they are unique. */
+/** Number of distinct values when writes are not unique. */
 const FEW_VALUES = 5;
 
 /** Maelstrom's defaults. */
-const KEYS_AT_ONCE = 10;
+const ACTIVE_KEYS = 10;
 const WRITES_PER_KEY = 16;
 const MICROS_MAX = 4;
 
-/** How much is wrong: nothing, one answer near the end, or one in ten. */
-export type Fault = "sound" | "one bad read" | "bad everywhere";
+/** Injected anomalies: none, one stale read near the end, or 10% stale reads. */
+export type Fault = "valid" | "one bad read" | "many bad reads";
 
 export interface RegisterShape {
   readonly operations: number;
   readonly unique: boolean;
-  /** The share of operations with an unknown outcome; half of these happened. */
-  readonly infoShare: number;
+  /** Fraction of operations reported as indeterminate (`info`). */
+  readonly infoRate: number;
   readonly fault: Fault;
 }
 
-/** What clients of a cas register see: half reads, and writes and cas alike. */
+/** Generates a CAS register history: 50% reads, 25% writes and 25% CAS operations. */
 export function registerHistory(shape: RegisterShape, seed: string): HistoryEvent[] {
-  const { operations, unique, infoShare, fault } = shape;
+  const { operations, unique, infoRate, fault } = shape;
   const random = seededRandom(seed);
   const history: HistoryEvent[] = [];
-  const wrote: Json[] = [];
+  const writtenValues: Json[] = [];
   const clients = Array.from({ length: CLIENTS }, (_, process) => ({
     process,
     f: "",
     argument: null as Json,
-    /** Undefined before it has taken effect, or when it could not. */
+    /** Undefined until the operation takes effect, or if it fails. */
     result: undefined as Json | undefined,
     step: 0,
   }));
   let state: Json = null;
-  let begun = 0;
+  let invoked = 0;
   let written = 0;
   let processes = CLIENTS;
   const fresh = (): number => (unique ? ++written : randomBelow(random, FEW_VALUES));
-  /** From this operation on, the next read is wrong. */
-  let slip = fault === "one bad read" ? Math.floor(operations * 0.9) : Infinity;
-  while (begun < operations || clients.some(({ step }) => step > 0)) {
+  /** The first read after this many operations returns a stale value. */
+  let badReadAfter = fault === "one bad read" ? Math.floor(operations * 0.9) : Infinity;
+  while (invoked < operations || clients.some(({ step }) => step > 0)) {
     const client = clients[randomBelow(random, CLIENTS)]!;
     const { process } = client;
     if (client.step === 0) {
-      if (begun >= operations) continue;
-      begun += 1;
+      if (invoked >= operations) continue;
+      invoked += 1;
       const drawn = random();
       client.f = drawn < 0.5 ? "read" : drawn < 0.75 ? "write" : "cas";
       client.argument =
@@ -68,18 +67,18 @@ export function registerHistory(shape: RegisterShape, seed: string): HistoryEven
       client.result = effectOf(client.f, client.argument, state);
       if (client.f !== "read" && client.result !== undefined) {
         state = client.f === "cas" ? (client.argument as Json[])[1]! : client.argument;
-        wrote.push(state);
+        writtenValues.push(state);
       }
       continue;
     }
     client.step = 0;
     let { result } = client;
-    const isUnknown = random() < infoShare;
-    if (client.f === "read" && wrote.length > 2 * CLIENTS && !isUnknown) {
-      const isBad = begun > slip || (fault === "bad everywhere" && random() < 0.1);
-      // Old enough that no operation that is open can have left it.
-      if (isBad) result = wrote[randomBelow(random, wrote.length - 2 * CLIENTS)]!;
-      if (begun > slip) slip = Infinity;
+    const isUnknown = random() < infoRate;
+    if (client.f === "read" && writtenValues.length > 2 * CLIENTS && !isUnknown) {
+      const isBad = invoked > badReadAfter || (fault === "many bad reads" && random() < 0.1);
+      // Pick a value too old to have been written by a concurrent operation.
+      if (isBad) result = writtenValues[randomBelow(random, writtenValues.length - 2 * CLIENTS)]!;
+      if (invoked > badReadAfter) badReadAfter = Infinity;
     }
     const type: Completion = isUnknown ? "info" : result === undefined ? "fail" : "ok";
     history.push({ process, type, f: client.f, value: type === "ok" ? result! : client.argument });
@@ -100,14 +99,14 @@ export interface DatabaseShape {
 }
 
 /**
- * `sound`: each transaction happens at one moment. `slips`: one in ten thousand is answered from old
- * states. `interleaved`: there are no transactions, only single operations. `overwrites`: each works on
- * what there was when it began, and writes that over what others have written since. `stale`: every read
- * is answered from some state that its key has had.
+ * Behavior of the simulated database. `valid`: transactions are atomic. `rarely stale`: one
+ * transaction in 10,000 reads old state. `interleaved`: operations run without isolation.
+ * `overwrites`: transactions read a snapshot and overwrite concurrent writes. `stale`: every read
+ * returns a random version of its key.
  */
-export type DatabaseFault = "sound" | "slips" | "interleaved" | "overwrites" | "stale";
+export type DatabaseFault = "valid" | "rarely stale" | "interleaved" | "overwrites" | "stale";
 
-const SLIPS = 1e-4;
+const RARE_STALE_RATE = 1e-4;
 
 type Micro = readonly [f: string, key: number, value: Json];
 
@@ -117,7 +116,7 @@ interface Session {
   readonly view: Map<number, Json>;
 }
 
-/** What clients of a database see: transactions of one to four reads and writes, as Maelstrom draws them. */
+/** Generates a history of transactions with one to four reads and writes each, like Maelstrom's. */
 export function databaseHistory(
   { transactions, write, fault }: DatabaseShape,
   seed: string,
@@ -126,33 +125,33 @@ export function databaseHistory(
   const history: HistoryEvent[] = [];
   const sessions: (Session | undefined)[] = Array.from({ length: CLIENTS });
   const states = new Map<number, Json[]>();
-  const keys = Array.from({ length: KEYS_AT_ONCE }, (_, key) => ({ key, writes: 0 }));
-  let fresh = KEYS_AT_ONCE;
-  let begun = 0;
+  const keys = Array.from({ length: ACTIVE_KEYS }, (_, key) => ({ key, writes: 0 }));
+  let fresh = ACTIVE_KEYS;
+  let invoked = 0;
   let value = 0;
   const draw = (): Micro => {
-    const at = keys[randomBelow(random, KEYS_AT_ONCE)]!;
+    const at = keys[randomBelow(random, ACTIVE_KEYS)]!;
     if (random() < 0.5) return ["r", at.key, null];
     const { key } = at;
     if (++at.writes === WRITES_PER_KEY) {
-      states.delete(key - CLIENTS * KEYS_AT_ONCE);
+      states.delete(key - CLIENTS * ACTIVE_KEYS);
       Object.assign(at, { key: fresh++, writes: 0 });
     }
     return [write, key, write === "w" ? ++value : at.writes || WRITES_PER_KEY];
   };
   const last = (key: number): Json => states.get(key)?.at(-1) ?? null;
-  const after = (before: Json, given: Json): Json =>
-    write === "w" ? given : [...((before ?? []) as Json[]), given];
+  const after = (before: Json, argument: Json): Json =>
+    write === "w" ? argument : [...((before ?? []) as Json[]), argument];
   const set = (key: number, state: Json): void => {
     const old = states.get(key) ?? [];
     states.set(key, [...old, state]);
   };
   const step = (session: Session, micro: Micro, stale: boolean): void => {
-    const [f, key, given] = micro;
+    const [f, key, argument] = micro;
     const { view, done } = session;
     const now = (): Json => (fault === "overwrites" ? (view.get(key) ?? null) : last(key));
     if (f !== "r") {
-      const state = after(now(), given);
+      const state = after(now(), argument);
       view.set(key, state);
       if (fault !== "overwrites") set(key, state);
       done.push(micro);
@@ -160,11 +159,11 @@ export function databaseHistory(
     }
     done.push([f, key, stale ? oldState(states.get(key), random) : now()]);
   };
-  while (begun < transactions || sessions.some((session) => session !== undefined)) {
+  while (invoked < transactions || sessions.some((session) => session !== undefined)) {
     const process = randomBelow(random, CLIENTS);
     const session = sessions[process];
     if (session === undefined) {
-      if (begun++ >= transactions) continue;
+      if (invoked++ >= transactions) continue;
       const micros = Array.from({ length: 1 + randomBelow(random, MICROS_MAX) }, draw);
       history.push({ process, type: "invoke", f: "txn", value: micros });
       const view = new Map<number, Json>();
@@ -173,7 +172,7 @@ export function databaseHistory(
       continue;
     }
     const { micros, done, view } = session;
-    const stale = fault === "stale" || (fault === "slips" && random() < SLIPS);
+    const stale = fault === "stale" || (fault === "rarely stale" && random() < RARE_STALE_RATE);
     if (fault === "interleaved" && done.length < micros.length) {
       step(session, micros[done.length]!, stale);
       continue;
@@ -190,6 +189,6 @@ export function databaseHistory(
 }
 
 function oldState(states: readonly Json[] = [], random: Random): Json {
-  // Before the first state there was nothing.
+  // Index -1 selects the initial, empty state.
   return states[randomBelow(random, states.length + 1) - 1] ?? null;
 }

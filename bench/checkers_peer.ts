@@ -1,6 +1,5 @@
 /**
- * Judges histories on request, in a process of its own: a million transactions fill its heap, and the
- * most memory that it ever had is theirs.
+ * Child process that checks histories on request, so that peak memory can be measured per history.
  *
  * @module
  */
@@ -24,14 +23,14 @@ export type CheckerRequest = { readonly seed: number } & (
 
 export interface CheckerReply {
   readonly valid: Verdict;
-  readonly judgedMs: number;
-  /** The baseline: how long `JSON.parse` takes for the lines of the history. */
+  readonly checkMs: number;
+  /** Baseline: time to run `JSON.parse` on every line of the history. */
   readonly parsedMs: number;
-  /** The most memory that the process has had when it had judged, megabytes. */
+  /** Peak RSS after the check, in megabytes. */
   readonly peakMb: number;
 }
 
-/** Lines that are parsed at once, so that the text of a whole history need not lie in memory. */
+/** Lines parsed per batch, to avoid holding the entire serialized history in memory. */
 const LINES = 10_000;
 
 serve((request: CheckerRequest): CheckerReply => {
@@ -40,14 +39,14 @@ serve((request: CheckerRequest): CheckerReply => {
     "register" in request
       ? registerHistory(request.register, seed)
       : databaseHistory(request.database, seed);
-  const beganMs = performance.now();
-  const { valid } = judge(request, history);
-  const judgedMs = performance.now() - beganMs;
+  const startedMs = performance.now();
+  const { valid } = check(request, history);
+  const checkMs = performance.now() - startedMs;
   const peakMb = process.resourceUsage().maxRSS / 1024;
-  return { valid, judgedMs, peakMb, parsedMs: parsedMsOf(history) };
+  return { valid, checkMs, peakMb, parsedMs: parsedMsOf(history) };
 });
 
-function judge(
+function check(
   request: CheckerRequest,
   history: readonly HistoryEvent[],
 ): { readonly valid: Verdict } {
@@ -59,9 +58,9 @@ function parsedMsOf(history: readonly HistoryEvent[]): number {
   let parsedMs = 0;
   for (let from = 0; from < history.length; from += LINES) {
     const lines = history.slice(from, from + LINES).map((event) => JSON.stringify(event));
-    const beganMs = performance.now();
+    const startedMs = performance.now();
     for (const line of lines) JSON.parse(line);
-    parsedMs += performance.now() - beganMs;
+    parsedMs += performance.now() - startedMs;
   }
   return parsedMs;
 }

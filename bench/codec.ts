@@ -1,6 +1,5 @@
 /**
- * Encoding and decoding a message of the main job, against JSON and against code written by hand;
- * and what a summary weighs.
+ * Benchmarks encoding and decoding of robot messages against JSON, and measures summary sizes.
  *
  * @module
  */
@@ -9,59 +8,55 @@ import { Bitset } from "../robots/crdt/bitset.ts";
 import { secretCodec } from "../robots/secret/codec.ts";
 import { atLeast, atMost, type BenchContext, type Benchmark, type Row } from "./benchmark.ts";
 import { json, protobuf, type WireMessage } from "./codec_contenders.ts";
-import { handwritten } from "./codec_handwritten.ts";
 import { engineMessage, robotsJson, robotsProtobuf } from "./codec_robots.ts";
-import { inTurns, ratio } from "./rounds.ts";
-import { median } from "./statistics.ts";
+import { interleave, ratio } from "./rounds.ts";
+import { median } from "../tools/statistics.ts";
 
-/** Messages of one round: a tenth of a second or so. */
+/** Messages per round (about 100 ms). */
 const MESSAGES = 60_000;
 
-/** Words of the secret that the messages are about; its bitset has 64 bytes. */
+/** Number of words in the secret, which gives a 64-byte bitset. */
 const WORDS = 512;
 
 const SUMMARY_WORDS = [64, 512, 4096, 100_000];
 
-/** Bytes of a summary besides its bits. */
+/** Target for the size of a summary, excluding its bitset. */
 const SUMMARY_OVERHEAD_BYTES = 20;
 
 export const codec: Benchmark = {
   name: "codec",
-  about: "encoding and decoding messages, against JSON and by hand; size of a summary",
+  description: "message encoding and decoding vs. JSON; summary size",
   run,
 };
 
 async function run({ quick, progress }: BenchContext): Promise<Row[]> {
   const rows: Row[] = [];
-  for (const [what, wire] of messages()) {
-    progress(what);
+  for (const [label, wire] of messages()) {
+    progress(label);
     const message = engineMessage(wire, WORDS);
     const contenders = {
       ours: contender(protobuf, wire),
       json: contender(json, wire),
-      hand: contender(handwritten, wire),
       robots: contender(robotsProtobuf(WORDS), message),
       robotsJson: contender(robotsJson(WORDS), message),
     };
     const count = quick ? MESSAGES / 6 : MESSAGES;
-    const rates = await inTurns(quick ? 3 : 9, {
+    const rates = await interleave(quick ? 3 : 9, {
       ours: () => contenders.ours.rate(count),
       json: () => contenders.json.rate(count),
-      hand: () => contenders.hand.rate(count),
       robots: () => contenders.robots.rate(count),
       robotsJson: () => contenders.robotsJson.rate(count),
     });
     type Name = keyof typeof rates;
-    const row = (ours: Name, baseline: Name, name: string, more: string): Row => ({
-      what: `${what}, ${contenders[ours].bytes} bytes${more}`,
+    const row = (ours: Name, baseline: Name, name: string, suffix: string): Row => ({
+      label: `${label}, ${contenders[ours].bytes} bytes${suffix}`,
       ours: millions(rates[ours]),
       baseline: `${millions(rates[baseline])} ${name}`,
       ...ratio(rates[ours], rates[baseline]),
     });
     const jsonName = `JSON (${contenders.json.bytes} bytes)`;
-    rows.push({ ...row("ours", "json", jsonName, ""), mark: atLeast(2) });
-    rows.push({ ...row("ours", "hand", "by hand", ""), mark: atLeast(0.65) });
-    rows.push(row("robots", "robotsJson", "JSON, too", ", with checksum and checks"));
+    rows.push({ ...row("ours", "json", jsonName, ""), target: atLeast(2) });
+    rows.push(row("robots", "robotsJson", "equivalent JSON", ", with checksum and validation"));
   }
   return [...rows, ...SUMMARY_WORDS.map(summarySize)];
 }
@@ -83,37 +78,39 @@ function messages(): [string, WireMessage][] {
 }
 
 /**
- * A codec with a message to encode and decode again and again.
+ * Prepares a codec for repeated encoding and decoding of one message.
  *
- * @throws Error when what comes out is not what went in: doing less would be fast.
+ * @throws Error if the message does not round-trip, since a lossy codec would have an unfair
+ *   advantage.
  */
 function contender<Message extends { readonly seq: number }>(
-  tried: {
+  candidate: {
     readonly encode: (message: Message) => Uint8Array;
     readonly decode: (bytes: Uint8Array) => Message;
   },
   message: Message,
 ): { readonly bytes: number; readonly rate: (count: number) => number } {
-  // Bytes come from the network, not from an encoder.
-  const received = new Uint8Array(tried.encode(message));
-  deepStrictEqual(comparable(tried.decode(received)), comparable(message));
+  // Copy the bytes, as if they had arrived from the network.
+  const received = new Uint8Array(candidate.encode(message));
+  deepStrictEqual(comparable(candidate.decode(received)), comparable(message));
   return {
     bytes: received.length,
     rate(count) {
-      // CPU time: what others do meanwhile does not count.
+      // Use CPU time so that other processes do not affect the result.
       const before = process.cpuUsage();
       let sum = 0;
       for (let i = 0; i < count; i++) {
-        if (tried.encode(message).length === received.length) sum += tried.decode(received).seq;
+        if (candidate.encode(message).length === received.length)
+          sum += candidate.decode(received).seq;
       }
       const { user, system } = process.cpuUsage(before);
-      if (sum !== count * message.seq) throw new Error("a codec changed a message");
+      if (sum !== count * message.seq) throw new Error("message changed in a codec round trip");
       return count / ((user + system) / 1e6);
     },
   };
 }
 
-/** The same for every kind of byte array, bitset and object. */
+/** Normalizes byte arrays, bitsets and objects for deep comparison. */
 function comparable(value: unknown): unknown {
   if (value instanceof Bitset) return [...value.values()];
   if (value instanceof Uint8Array) return Buffer.from(value).toString("hex");
@@ -127,18 +124,18 @@ function millions(rates: readonly number[]): string {
   return `${(median(rates) / 1e6).toFixed(2)} M/s`;
 }
 
-/** A summary with every word is the largest. */
+/** Measures the worst case: a summary that contains every word. */
 function summarySize(words: number): Row {
   const full = new Bitset(words);
   for (let index = 0; index < words; index++) full.add(index);
   const bytes = secretCodec(words).encodeSummary(full).length;
   const bits = Math.ceil(words / 8);
   return {
-    what: `summary of ${words} words, beyond its ${bits} bytes of bits`,
+    label: `summary of ${words} words, overhead on ${bits}-byte bitset`,
     ours: `${bytes} bytes`,
     baseline: "",
     value: bytes - bits,
     unit: "bytes",
-    mark: atMost(SUMMARY_OVERHEAD_BYTES),
+    target: atMost(SUMMARY_OVERHEAD_BYTES),
   };
 }

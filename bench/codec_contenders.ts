@@ -1,6 +1,5 @@
 /**
- * Ways to bring a message of the main job onto the wire and back: the generated code that we use,
- * JSON, and code written by hand (codec_handwritten.ts).
+ * Wire codecs under comparison: generated protobuf code and JSON.
  *
  * @module
  */
@@ -21,7 +20,7 @@ export interface WireMessage {
 
 export interface WireSummary {
   readonly wordCount: number;
-  /** A bitset. */
+  /** Bitset of known word indexes. */
   readonly known: Uint8Array;
 }
 
@@ -35,7 +34,7 @@ export interface WireCodec {
   readonly decode: (bytes: Uint8Array) => WireMessage;
 }
 
-/** Generated code, an envelope around a summary or an update, as robots use it. */
+/** The generated codec that robots use: an envelope containing a summary or an update. */
 export const protobuf: WireCodec = {
   encode({ from, generation, seq, lamport, wantsUpdate, offersUpdate, summary, update }) {
     return Envelope.encode({
@@ -65,7 +64,7 @@ export const protobuf: WireCodec = {
   },
 };
 
-/** Bytes are base64, because JSON has none. */
+/** JSON form of a message, with binary fields encoded as base64. */
 interface JsonMessage extends Omit<WireMessage, "summary" | "update"> {
   readonly summary?: { readonly wordCount: number; readonly known: string } | undefined;
   readonly update?: { readonly index: number; readonly value: string }[] | undefined;

@@ -1,6 +1,6 @@
 /**
- * What robots do beyond the wire: checksum, distrust, and turn bytes into what the engine takes. And
- * JSON, if it had to do the same.
+ * The complete robot codec (checksum, validation and conversion to engine types) and a JSON
+ * equivalent.
  *
  * @module
  */
@@ -17,13 +17,13 @@ export type SecretMessage = Message<SecretSummary, SecretUpdate>;
 
 export interface RobotCodec {
   readonly encode: (message: SecretMessage) => Uint8Array;
-  /** @throws Error for other bytes. */
+  /** @throws Error if the bytes are not a valid message. */
   readonly decode: (bytes: Uint8Array) => SecretMessage;
 }
 
 export function engineMessage(wire: WireMessage, wordCount: number): SecretMessage {
   const { summary, update, from, ...head } = wire;
-  if (!isRobotId(from)) throw new Error("no valid sender");
+  if (!isRobotId(from)) throw new Error("invalid sender ID");
   return {
     ...head,
     from,
@@ -61,8 +61,8 @@ export function robotsJson(wordCount: number): RobotCodec {
     },
     decode(bytes) {
       const body = bytes.subarray(0, bytes.length - CHECKSUM_BYTES);
-      const given = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
-      if (given.readUInt32LE(body.length) !== crc32(body)) throw new Error("checksum");
+      const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+      if (buffer.readUInt32LE(body.length) !== crc32(body)) throw new Error("checksum mismatch");
       return engineMessage(json.decode(body), wordCount);
     },
   };

@@ -1,8 +1,8 @@
 /**
- * How long one message takes through our transport, envelope included, against PING, which also goes
- * to Redis and back once. Both ends are in this process, on connections of their own: with a third
- * process on two cores the scheduler would be measured. That, too, is shown: half a round trip to
- * another process.
+ * Benchmarks the one-way latency of the Redis transport, including the envelope, against PING,
+ * which also makes one round trip to Redis. Both endpoints run in this process on separate
+ * connections, because a third process on two cores would mostly measure the OS scheduler. Half the
+ * round-trip time to another process is reported as well.
  *
  * @module
  */
@@ -16,18 +16,18 @@ import { openTransport } from "./bench_transport.ts";
 import { atMost, type BenchContext, type Benchmark, type Row } from "./benchmark.ts";
 import { bytesCodec, PAYLOAD_BYTES, payloadMessage, RECEIVER, SENDER } from "./payload.ts";
 import { Peer } from "./peer.ts";
-import { inTurns, ratio } from "./rounds.ts";
-import { median, quantile } from "./statistics.ts";
+import { interleave, ratio } from "./rounds.ts";
+import { median, quantile } from "../tools/statistics.ts";
 
-/** Far beyond any trip: a message that is lost must not hang the bench. */
+/** Timeout that keeps a lost message from hanging the benchmark. */
 const TRIP_MS_MAX = 10_000;
 
-/** A round takes a tenth of a second or two. */
+/** Round trips per round (100 to 200 ms in total). */
 const ROUND_TRIPS = 1000;
 
 export const hop: Benchmark = {
   name: "hop",
-  about: "latency of one message to another process, against PING",
+  description: "single-message latency vs. PING",
   run,
 };
 
@@ -36,15 +36,15 @@ async function run({ redisUrl, quick, progress }: BenchContext): Promise<Row[]> 
   const pinging = connect(redisUrl);
   const reading = connect(redisUrl, { role: "blocking" });
   const [near, far, sender] = await Promise.all([
-    openTransport({ redisUrl, self: SENDER, medium: "bench-hop-near", packing: true }),
-    openTransport({ redisUrl, self: RECEIVER, medium: "bench-hop-near", packing: true }),
-    openTransport({ redisUrl, self: SENDER, medium: "bench-hop", packing: true }),
+    openTransport({ redisUrl, self: SENDER, namespace: "bench-hop-near", packing: true }),
+    openTransport({ redisUrl, self: RECEIVER, namespace: "bench-hop-near", packing: true }),
+    openTransport({ redisUrl, self: SENDER, namespace: "bench-hop", packing: true }),
   ]);
   try {
     const nearTrip = await trips(near.transport, far.transport);
     const farTrip = await trips(sender.transport, sender.transport);
-    await near.transport.start(deaf);
-    await peer.ask({ do: "start" });
+    await near.transport.start(noopHandlers);
+    await peer.request({ do: "start" });
     await Promise.all([whenReady(pinging), whenReady(reading)]);
     progress("one message at a time");
     const bareTrip = bareTrips(pinging, reading);
@@ -54,25 +54,25 @@ async function run({ redisUrl, quick, progress }: BenchContext): Promise<Row[]> 
       ping: [] as number[],
       bare: [] as number[],
     };
-    const p50 = await inTurns(quick ? 3 : 15, {
+    const p50 = await interleave(quick ? 3 : 15, {
       near: () => latencyUs(nearTrip, 1, p99.near),
       ping: () => latencyUs(() => pinging.ping(), 1, p99.ping),
       far: () => latencyUs(farTrip, 2, p99.far),
       bare: () => latencyUs(bareTrip, 1, p99.bare),
     });
     const row = (
-      what: string,
+      label: string,
       ours: readonly number[],
       baseline: readonly number[],
       name = "PING",
     ): Row => ({
-      what,
+      label,
       ours: us(ours),
       baseline: `${us(baseline)} ${name}`,
       ...ratio(ours, baseline),
     });
     return [
-      { ...row("one way, p50", p50.near, p50.ping), mark: atMost(1.3) },
+      { ...row("one way, p50", p50.near, p50.ping), target: atMost(1.3) },
       row("one way, p50", p50.near, p50.bare, "bare ioredis, XADD to XREAD BLOCK"),
       row("one way, p99", p99.near, p99.ping),
       row("one way, p99", p99.near, p99.bare, "bare ioredis, XADD to XREAD BLOCK"),
@@ -86,13 +86,13 @@ async function run({ redisUrl, quick, progress }: BenchContext): Promise<Row[]> 
   }
 }
 
-const deaf: TransportHandlers = { message() {}, malformed() {}, lost() {} };
+const noopHandlers: TransportHandlers = { message() {}, malformed() {}, lost() {} };
 
-/** Sends one message on `from` and waits until one arrives on `to`, again and again. */
+/** Returns a function that sends one message on `from` and waits for a message on `to`. */
 async function trips(from: Transport, to: Transport): Promise<() => Promise<void>> {
   let arrived: (() => void) | undefined;
   await to.start({
-    ...deaf,
+    ...noopHandlers,
     message(bytes) {
       if (decodeMessage(bytes, bytesCodec).ok) arrived?.();
     },
@@ -106,11 +106,11 @@ async function trips(from: Transport, to: Transport): Promise<() => Promise<void
     const message = payloadMessage(seq, payload);
     const label = { id: messageId(message), kind: "update" };
     void from.send(RECEIVER, encodeMessage(message, bytesCodec), { label });
-    await withDeadline(promise, TRIP_MS_MAX, "one message");
+    await withDeadline(promise, TRIP_MS_MAX, "waiting for a message");
   };
 }
 
-/** The least that a stream can do: an entry without envelope, bound or trim. */
+/** Baseline: sends a raw stream entry with no envelope, inbox limit or trimming. */
 function bareTrips(writing: Redis, reading: Redis): () => Promise<unknown> {
   const key = "hearsay:bench-hop-bare:inbox";
   const payload = Buffer.alloc(PAYLOAD_BYTES, 7);
@@ -127,7 +127,7 @@ function us(samples: readonly number[]): string {
   return `${Math.round(median(samples))} us`;
 }
 
-/** The median of many trips, microseconds; `p99` gets their 99th percentile. */
+/** Returns the median latency in microseconds and appends the 99th percentile to `p99`. */
 async function latencyUs(
   trip: () => Promise<unknown>,
   hops: number,

@@ -1,5 +1,5 @@
 /**
- * The far end of the hop bench: sends every message back.
+ * Child process for the hop benchmark that echoes every message.
  *
  * @module
  */
@@ -7,10 +7,10 @@ import { messageId } from "../robots/engine/ids.ts";
 import { decodeMessage, encodeMessage } from "../robots/runtime/envelope.ts";
 import { openTransport } from "./bench_transport.ts";
 import { bytesCodec, RECEIVER, SENDER } from "./payload.ts";
-import { serve, settingsOfPeer } from "./peer.ts";
+import { serve, peerSettings } from "./peer.ts";
 
-const { redisUrl } = settingsOfPeer() as { redisUrl: string };
-const opened = openTransport({ redisUrl, self: RECEIVER, medium: "bench-hop", packing: true });
+const { redisUrl } = peerSettings() as { redisUrl: string };
+const opened = openTransport({ redisUrl, self: RECEIVER, namespace: "bench-hop", packing: true });
 const started = opened.then(({ transport }) =>
   transport.start({
     message(bytes) {

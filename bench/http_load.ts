@@ -1,6 +1,6 @@
 /**
- * Requests as fast as a server answers them. Written to the socket by hand: a client that took as long as the server
- * would measure itself.
+ * HTTP load generator. Writes directly to sockets so that client overhead does not dominate the
+ * measurement.
  *
  * @module
  */
@@ -9,25 +9,29 @@ import { connect } from "node:net";
 
 const CONNECTIONS = 16;
 
-/** Requests of a connection that are on their way. */
+/** Maximum number of pipelined requests per connection. */
 const WINDOW = 16;
 
-const ANSWER = "HTTP/1.1 200";
+const OK_STATUS_LINE = "HTTP/1.1 200";
 
-/** Sends so many requests, each of which must be answered with 200. */
+/** Sends `count` requests and waits for a 200 response to each. */
 export async function load(
   url: string,
   count: number,
   pathOf: (i: number) => string,
 ): Promise<void> {
-  const each = Math.ceil(count / CONNECTIONS);
+  const perConnection = Math.ceil(count / CONNECTIONS);
   const all = Array.from({ length: CONNECTIONS }, (_, i) =>
-    converse(url, each, (j) => pathOf(i * each + j)),
+    runConnection(url, perConnection, (j) => pathOf(i * perConnection + j)),
   );
   await Promise.all(all);
 }
 
-async function converse(url: string, count: number, pathOf: (i: number) => string): Promise<void> {
+async function runConnection(
+  url: string,
+  count: number,
+  pathOf: (i: number) => string,
+): Promise<void> {
   const { hostname, port, host } = new URL(url);
   const socket = connect(Number(port), hostname);
   let [sent, answered] = [0, 0];
@@ -41,12 +45,13 @@ async function converse(url: string, count: number, pathOf: (i: number) => strin
   send();
   let rest = "";
   for await (const chunk of socket) {
-    const pieces = (rest + (chunk as Buffer).toString("latin1")).split(ANSWER);
+    const pieces = (rest + (chunk as Buffer).toString("latin1")).split(OK_STATUS_LINE);
     answered += pieces.length - 1;
-    rest = pieces.at(-1)!.slice(-ANSWER.length + 1);
+    rest = pieces.at(-1)!.slice(-OK_STATUS_LINE.length + 1);
     if (answered === count) break;
     send();
   }
   socket.destroy();
-  if (answered < count) throw new Error(`a server answered ${answered} of ${count} requests`);
+  if (answered < count)
+    throw new Error(`server responded with 200 to only ${answered} of ${count} requests`);
 }

@@ -1,6 +1,5 @@
 /**
- * The cost of records that survive a kill, beside lines of base64 in a text file, each write with an
- * fsync of its own.
+ * Benchmarks the durable journal against a text file of base64 lines with one fsync per write.
  *
  * @module
  */
@@ -16,50 +15,50 @@ import {
 import { join } from "node:path";
 import { openJournal } from "../robots/storage/journal.ts";
 import type { BenchContext, Benchmark, Row } from "./benchmark.ts";
-import { inTurns, ratio } from "./rounds.ts";
+import { interleave, ratio } from "./rounds.ts";
 import { cpuMs, inThousands, perSecond, wallMs } from "./timing.ts";
 
 const RECORDS = 100_000;
 const RECORD = Buffer.alloc(100, "record");
 
-/** Concurrent writers. Each appends its next record when the last one is durable. */
+/** Concurrent writers. Each appends a record once its previous one is durable. */
 const WRITERS = 100;
 const ACKNOWLEDGED = 10_000;
 
-/** Lines with an fsync each. */
+/** Number of lines the baseline writes, with one fsync per line. */
 const LINES = 200;
 
 export const journal: Benchmark = {
   name: "journal",
-  about: "records that survive a kill, against lines of text",
+  description: "durable journal vs. a text file",
   run,
 };
 
 async function run({ quick, progress }: BenchContext): Promise<Row[]> {
-  // Not in /tmp, which may be memory.
+  // Avoid /tmp, which may be a tmpfs.
   const directory = mkdtempSync(join(import.meta.dirname, "bench-journal-"));
   const lines = join(directory, "lines");
   try {
     const rounds = quick ? 1 : 7;
     progress("acknowledged records");
-    const acknowledged = await inTurns(rounds, {
+    const acknowledged = await interleave(rounds, {
       ours: () =>
         perSecond(ACKNOWLEDGED, wallMs, () => acknowledge(join(directory, "acknowledged"))),
       lines: () => perSecond(LINES, wallMs, () => writeLines(lines, LINES, 1)),
     });
     progress(`${RECORDS} records`);
-    const written = await inTurns(rounds, {
+    const written = await interleave(rounds, {
       ours: () => perSecond(RECORDS, cpuMs, () => append(join(directory, "appended"))),
       lines: () => perSecond(RECORDS, cpuMs, () => writeLines(lines, RECORDS, RECORDS)),
     });
-    const read = await inTurns(rounds, {
+    const read = await interleave(rounds, {
       ours: () => perSecond(RECORDS, cpuMs, () => readAll(join(directory, "appended"))),
       lines: () => perSecond(RECORDS, cpuMs, () => readLines(lines)),
     });
     return [
       row(`acknowledged, ${WRITERS} writers`, acknowledged, "one fsync each"),
       row(`${RECORDS} appended, then flushed`, written, "lines, one fsync"),
-      row(`${RECORDS} read by the next life`, read, "lines"),
+      row(`${RECORDS} read after a restart`, read, "lines"),
     ];
   } finally {
     rmSync(directory, { recursive: true });
@@ -94,11 +93,11 @@ async function readAll(directory: string): Promise<void> {
   expectAll(count);
 }
 
-/** @param together Lines in one write. */
-function writeLines(path: string, count: number, together: number): void {
+/** Writes `count` lines, with one fsync per `batchSize` lines. */
+function writeLines(path: string, count: number, batchSize: number): void {
   const file = openSync(path, "w");
-  for (let i = 0; i < count; i += together) {
-    const lines = Array.from({ length: together }, () => `${RECORD.toString("base64")}\n`);
+  for (let i = 0; i < count; i += batchSize) {
+    const lines = Array.from({ length: batchSize }, () => `${RECORD.toString("base64")}\n`);
     appendFileSync(file, lines.join(""));
     fdatasyncSync(file);
   }
@@ -113,16 +112,16 @@ function readLines(path: string): void {
 }
 
 function expectAll(count: number): void {
-  if (count !== RECORDS) throw new Error(`${RECORDS} records were written: ${count} are there`);
+  if (count !== RECORDS) throw new Error(`expected ${RECORDS} records, got ${count}`);
 }
 
 function row(
-  what: string,
+  label: string,
   { ours, lines }: { ours: readonly number[]; lines: readonly number[] },
   baseline: string,
 ): Row {
   return {
-    what,
+    label,
     ours: inThousands(ours),
     baseline: `${inThousands(lines)} ${baseline}`,
     ...ratio(ours, lines),

@@ -1,5 +1,6 @@
 /**
- * `npm run bench [-- NAME …]`: what the README and the docs quote, each figure beside its baseline.
+ * Entry point of `npm run bench [-- NAME …]`, which produces the results quoted in the
+ * documentation.
  *
  * @module
  */
@@ -8,7 +9,7 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { findRedis } from "../coordinator/run/redis_server/find.ts";
 import { UserError } from "../robots/platform/user_error.ts";
-import { type Benchmark, type BenchContext, isReached, type Row } from "./benchmark.ts";
+import { type Benchmark, type BenchContext, meetsTarget, type Row } from "./benchmark.ts";
 import { chat } from "./chat.ts";
 import { checkers } from "./checkers.ts";
 import { codec } from "./codec.ts";
@@ -44,23 +45,23 @@ const BENCHMARKS: readonly Benchmark[] = [
   chat,
 ];
 
-/** The whole bench takes some twenty minutes. */
+/** Overall timeout. A full run takes about 20 minutes. */
 const BENCH_MS_MAX = 3_600_000;
 
 const HELP = `npm run bench [-- [--json] [--quick] [NAME …]]
 
-Measures hearsay against baselines in the same run; all of it takes some twenty minutes.
+Measures hearsay against baselines in the same run. A full run takes description 20 minutes.
 
-${BENCHMARKS.map(({ name, about }) => `  ${name.padEnd(12)}${about}`).join("\n")}
+${BENCHMARKS.map(({ name, description }) => `  ${name.padEnd(12)}${description}`).join("\n")}
 
-  --json      one JSON object on stdout instead of tables
-  --quick     fewer and shorter rounds: to try, not to quote
-  --help      this text
+  --json      print one JSON object instead of tables
+  --quick     run fewer, shorter rounds (smoke test)
+  --help      show this help
 
-Exit code: 0 measured, also when a mark is missed; 1 it could not be measured; 2 wrong usage.
+Exit codes: 0 completed (even if a target is missed), 1 measurement failed, 2 usage error.
 `;
 
-interface Wanted {
+interface Options {
   readonly benchmarks: readonly Benchmark[];
   readonly json: boolean;
   readonly quick: boolean;
@@ -71,9 +72,9 @@ process.exitCode = await main(process.argv.slice(2));
 
 async function main(args: string[]): Promise<number> {
   try {
-    const wanted = wish(args);
-    if (wanted.help) process.stdout.write(HELP);
-    else await measure(wanted);
+    const options = parseOptions(args);
+    if (options.help) process.stdout.write(HELP);
+    else await measure(options);
     return 0;
   } catch (error) {
     const text = error instanceof Error ? error.message : String(error);
@@ -82,7 +83,7 @@ async function main(args: string[]): Promise<number> {
   }
 }
 
-function wish(args: string[]): Wanted {
+function parseOptions(args: string[]): Options {
   const flag = { type: "boolean", default: false } as const;
   let parsed;
   try {
@@ -98,28 +99,30 @@ function wish(args: string[]): Wanted {
   const known = BENCHMARKS.map(({ name }) => name);
   for (const name of positionals) {
     if (known.includes(name)) continue;
-    throw new UserError(`there is no benchmark ${name}: choose from ${known.join(", ")}`, 2);
+    throw new UserError(`unknown benchmark ${name}: expected one of ${known.join(", ")}`, 2);
   }
-  const asked = (name: string): boolean => positionals.length === 0 || positionals.includes(name);
-  return { ...values, benchmarks: BENCHMARKS.filter(({ name }) => asked(name)) };
+  const isSelected = (name: string): boolean =>
+    positionals.length === 0 || positionals.includes(name);
+  return { ...values, benchmarks: BENCHMARKS.filter(({ name }) => isSelected(name)) };
 }
 
-async function measure({ benchmarks, json, quick }: Wanted): Promise<void> {
+async function measure({ benchmarks, json, quick }: Options): Promise<void> {
   const limit = setTimeout(() => {
-    process.stderr.write(`bench: it took longer than ${BENCH_MS_MAX / 1000} s\n`);
+    process.stderr.write(`bench: timed out after ${BENCH_MS_MAX / 1000} s\n`);
     process.exit(1);
   }, BENCH_MS_MAX).unref();
-  // Like this "exit" happens, on which every process that was started is ended.
+  // Exit explicitly so that the "exit" handlers run and kill all child processes.
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(signal, () => process.exit(1));
   const redis = await findRedis({
     env: { ...process.env, HEARSAY_REDIS_PRIVATE: "1", HEARSAY_REDIS: "", REDIS_URL: "" },
     cacheDir: join(import.meta.dirname, "..", ".cache"),
     log: (line) => process.stderr.write(`${line}\n`),
   });
-  const machine = machineInWords(redis.info.version);
+  const machine = describeMachine(redis.info.version);
   const results: { name: string; rows: Row[] }[] = [];
   try {
-    if (!json) process.stdout.write(`${machine}${quick ? ", quick: not to be quoted" : ""}\n`);
+    if (!json)
+      process.stdout.write(`${machine}${quick ? ", quick mode: results are not reliable" : ""}\n`);
     for (const benchmark of benchmarks) {
       const { name } = benchmark;
       const progress = progressLine(name);
@@ -141,7 +144,7 @@ async function measure({ benchmarks, json, quick }: Wanted): Promise<void> {
   if (json) process.stdout.write(`${JSON.stringify(asJson(machine, quick, results))}\n`);
 }
 
-function machineInWords(redisVersion: string): string {
+function describeMachine(redisVersion: string): string {
   const cores = cpus();
   const date = new Date().toISOString().slice(0, 10);
   const model = cores[0]?.model ?? "unknown";
@@ -151,7 +154,7 @@ function machineInWords(redisVersion: string): string {
 function asJson(machine: string, quick: boolean, results: { name: string; rows: Row[] }[]): object {
   const benchmarks = results.map(({ name, rows }) => ({
     name,
-    rows: rows.map((row) => ({ ...row, reached: isReached(row) ?? null })),
+    rows: rows.map((row) => ({ ...row, reached: meetsTarget(row) ?? null })),
   }));
   return { machine, quick, benchmarks };
 }

@@ -1,6 +1,6 @@
 /**
- * One node that shares keys with others: ours, and the baselines. One compares its state with another node's
- * every ten seconds and sends all of it when they differ; the other one is Yjs (mesh_yjs.ts).
+ * Node implementations for the mesh benchmark: the mesh, a baseline that compares state with a peer
+ * every 10 seconds and sends the full state on a mismatch, and Yjs (mesh_yjs.ts).
  *
  * @module
  */
@@ -12,12 +12,12 @@ import { openUdpTransport } from "../robots/transport/udp/udp_transport.ts";
 import type { OpenNode } from "./mesh_node.ts";
 import { openYjs } from "./mesh_yjs.ts";
 
-/** Between two comparisons of full states. What is written waits for the next one. */
+/** Anti-entropy interval of the full-state baseline, which does not push writes. */
 const COMPARE_MS = 10_000;
 const NEVER_MS = 2 ** 31 - 1;
 
 const openMesh: OpenNode = async ({ id, addresses }, wire, changed) => {
-  const transport = await openUdpTransport({ self: id, through: wire.over });
+  const transport = await openUdpTransport({ self: id, through: wire.wrap });
   const mesh = await Mesh.open({ id, transport, peers: addresses.slice(0, 1) });
   let size = 0;
   mesh.on("change", () => {
@@ -32,13 +32,13 @@ const openMesh: OpenNode = async ({ id, addresses }, wire, changed) => {
     },
     has: (key) => mesh.get(key) !== undefined,
     set: (key, value) => mesh.set(key, value),
-    knows: (others) => mesh.peers.filter(isPresent).length >= others,
+    hasPeers: (others) => mesh.peers.filter(isPresent).length >= others,
   };
 };
 
 const openFullState: OpenNode = async ({ id, ids, addresses }, wire, changed) => {
-  const transport = await openUdpTransport({ self: id, through: wire.over });
-  for (const [i, address] of addresses.entries()) transport.learn(ids[i]!, address);
+  const transport = await openUdpTransport({ self: id, through: wire.wrap });
+  for (const [i, address] of addresses.entries()) transport.setAddress(ids[i]!, address);
   const state = new KvMap(id);
   const options = { strategy: "full_state", periodMs: COMPARE_MS, pushMs: NEVER_MS } as const;
   replicate(state, transport, ids, { ...options, changed });
@@ -49,11 +49,11 @@ const openFullState: OpenNode = async ({ id, ids, addresses }, wire, changed) =>
     },
     has: (key) => state.has(key),
     set: (key, value) => void state.set(key, Buffer.from(value), Date.now()),
-    knows: () => true,
+    hasPeers: () => true,
   };
 };
 
-/** A suspicion that is refuted is no event. */
+/** Counts suspect peers as present, because refuting a suspicion emits no event. */
 function isPresent({ status }: MeshPeer): boolean {
   return status === "alive" || status === "suspect";
 }

@@ -1,5 +1,5 @@
 /**
- * Many keys and many writes: the second half of the mesh bench.
+ * Mesh benchmarks for initial sync, write throughput and startup time.
  *
  * @module
  */
@@ -9,44 +9,47 @@ import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
 import { atMost, type BenchContext, type Row } from "./benchmark.ts";
 import type { MeshContenderName } from "./mesh_contender.ts";
-import { joining, writing } from "./mesh_measures.ts";
+import { measureJoin, measureWrites } from "./mesh_measures.ts";
 import { writePlainJavascript } from "./plain_javascript.ts";
-import { inTurns, ratio } from "./rounds.ts";
-import { median, range } from "./statistics.ts";
+import { interleave, ratio } from "./rounds.ts";
+import { median, range } from "../tools/statistics.ts";
 
-/** They hold the keys that another one needs. */
+/** Number of existing nodes when a new node joins. */
 const HOLDERS = 4;
 
 const LARGE = { count: 10_000, valueBytes: 1000 };
 const SMALL = { count: 100_000, valueBytes: 20 };
 
-/** Of all nodes, as fast as they can. */
+/** Total number of unthrottled writes across all nodes. */
 const WRITES = 20_000;
 
 export async function loadRows(context: BenchContext): Promise<Row[]> {
   const { quick, progress } = context;
   const rounds = quick ? 1 : 3;
-  progress("an empty node joins");
+  progress("initial sync");
   let nodesMs = 0;
-  const joined = async (name: MeshContenderName): Promise<number> => {
+  const joinSeconds = async (name: MeshContenderName): Promise<number> => {
     const { count, valueBytes } = LARGE;
-    const measured = await joining({ name, size: HOLDERS + 1 }, count, valueBytes);
+    const measured = await measureJoin({ name, size: HOLDERS + 1 }, count, valueBytes);
     if (name === "mesh") nodesMs = Math.max(nodesMs, measured.nodesMs);
     return measured.keysMs / 1000;
   };
-  const seconds = await inTurns(rounds, { ours: () => joined("mesh"), yjs: () => joined("yjs") });
+  const seconds = await interleave(rounds, {
+    ours: () => joinSeconds("mesh"),
+    yjs: () => joinSeconds("yjs"),
+  });
   return [
     {
-      what: `an empty node has ${LARGE.count} keys of 1 kB`,
+      label: `initial sync of ${LARGE.count} keys of 1 kB`,
       ours: `${median(seconds.ours).toFixed(2)} s`,
       baseline: `${median(seconds.yjs).toFixed(2)} s Yjs`,
       value: median(seconds.ours),
       range: range(seconds.ours),
       unit: "s",
-      mark: atMost(2),
+      target: atMost(2),
     },
     {
-      what: "  and knows all nodes, at the latest",
+      label: "  membership convergence, max",
       ours: `${Math.round(nodesMs)} ms`,
       baseline: "",
       value: nodesMs,
@@ -62,7 +65,7 @@ async function manyKeys({ progress }: BenchContext): Promise<Row[]> {
   const { count, valueBytes } = SMALL;
   const measure = (name: MeshContenderName) => {
     progress(`${count} keys, ${name}`);
-    return joining({ name, size: 2 }, count, valueBytes);
+    return measureJoin({ name, size: 2 }, count, valueBytes);
   };
   const [ours, full, yjs] = [
     await measure("mesh"),
@@ -72,25 +75,25 @@ async function manyKeys({ progress }: BenchContext): Promise<Row[]> {
   const bytes = ours.write.sentBytes / full.write.sentBytes;
   return [
     {
-      what: `an empty node has ${count} small keys`,
+      label: `initial sync of ${count} small keys`,
       ours: `${(ours.keysMs / 1000).toFixed(2)} s`,
       baseline: `${(yjs.keysMs / 1000).toFixed(2)} s Yjs`,
       value: ours.keysMs / yjs.keysMs,
     },
     {
-      what: "  its process then",
+      label: "  memory after sync",
       ours: `${Math.round(ours.memoryMb)} MB`,
       baseline: `${Math.round(yjs.memoryMb)} MB Yjs`,
       value: ours.memoryMb / yjs.memoryMb,
     },
     {
-      what: "  two more writes: sent",
+      label: "  two more writes: sent",
       ours: `${ours.write.sentBytes} bytes`,
       baseline: `${full.write.sentBytes} bytes full state`,
       value: bytes,
     },
     {
-      what: "  two more writes: CPU",
+      label: "  two more writes: CPU",
       ours: `${ours.write.cpuMs} ms`,
       baseline: `${full.write.cpuMs} ms full state`,
       value: ours.write.cpuMs / full.write.cpuMs,
@@ -103,23 +106,23 @@ async function manyWrites({ quick, progress }: BenchContext): Promise<Row[]> {
   const count = WRITES / (quick ? 10 : 1);
   const bytes = { mesh: 0, yjs: 0 };
   const perSecond = async (name: "mesh" | "yjs"): Promise<number> => {
-    const { sentBytes, forMs } = await writing({ name, size: HOLDERS + 1 }, count, 0);
+    const { sentBytes, forMs } = await measureWrites({ name, size: HOLDERS + 1 }, count, 0);
     bytes[name] = sentBytes / count;
     return (1000 * count) / forMs;
   };
-  const rates = await inTurns(quick ? 1 : 3, {
+  const rates = await interleave(quick ? 1 : 3, {
     ours: () => perSecond("mesh"),
     yjs: () => perSecond("yjs"),
   });
   return [
     {
-      what: `${count} writes of ${HOLDERS + 1} nodes until all have them`,
+      label: `${count} writes replicated across ${HOLDERS + 1} nodes`,
       ours: `${(median(rates.ours) / 1000).toFixed(1)} k/s`,
       baseline: `${(median(rates.yjs) / 1000).toFixed(1)} k/s Yjs`,
       ...ratio(rates.ours, rates.yjs),
     },
     {
-      what: "  bytes that all send for a write of 100 bytes",
+      label: "  total traffic per 100-byte write",
       ours: `${Math.round(bytes.mesh)} bytes`,
       baseline: `${Math.round(bytes.yjs)} bytes Yjs`,
       value: bytes.mesh / bytes.yjs,
@@ -127,7 +130,7 @@ async function manyWrites({ quick, progress }: BenchContext): Promise<Row[]> {
   ];
 }
 
-/** From the start of a process until its node is open, and its end. */
+/** Measures the time to start a process, open a node and exit. */
 async function startRow({ quick, progress }: BenchContext): Promise<Row> {
   progress("starts");
   const plain = writePlainJavascript();
@@ -137,14 +140,14 @@ async function startRow({ quick, progress }: BenchContext): Promise<Row> {
     socket: `import { createSocket } from "node:dgram"; createSocket("udp4").bind(0, () => process.exit());`,
   };
   try {
-    const ms = await inTurns(quick ? 3 : 11, {
+    const ms = await interleave(quick ? 3 : 11, {
       ours: () => processMs(programs.ours),
       socket: () => processMs(programs.socket),
     });
     return {
-      what: "a process starts, opens a node and ends",
+      label: "start a process, open a node and exit",
       ours: `${Math.round(median(ms.ours))} ms`,
-      baseline: `${Math.round(median(ms.socket))} ms with a socket only`,
+      baseline: `${Math.round(median(ms.socket))} ms bare socket`,
       ...ratio(ms.ours, ms.socket),
     };
   } finally {

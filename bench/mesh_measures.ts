@@ -1,5 +1,5 @@
 /**
- * What is measured of nodes that share keys; mesh.ts makes rows of it.
+ * Measurements for the mesh benchmark. mesh.ts and mesh_load.ts format the results.
  *
  * @module
  */
@@ -8,24 +8,24 @@ import { sleep } from "../robots/platform/deadline.ts";
 import { type ClusterOptions, MeshCluster } from "./mesh_cluster.ts";
 import { cpuMs, pssMb } from "./proc.ts";
 
-/** Long enough that nodes take those they do not hear for dead. */
-const CUT_MS = 15_000;
+/** Partition duration, long enough for unreachable peers to be declared dead. */
+const PARTITION_MS = 15_000;
 
-/** After the last change nodes grow quiet. */
+/** Time for traffic to settle after the last write. */
 const SETTLE_MS = 10_000;
 
 const VALUE_BYTES = 100;
 
-/** What something has cost all nodes together. */
+/** Resource usage summed over all nodes. */
 export interface Cost {
   readonly forMs: number;
   readonly sentBytes: number;
   readonly cpuMs: number;
 }
 
-/** From each write until it is everywhere, milliseconds. */
+/** Returns the time each write takes to reach all nodes, in milliseconds. */
 export function visibleMs(options: ClusterOptions, count: number): Promise<readonly number[]> {
-  return inCluster(options, async (cluster) => {
+  return withCluster(options, async (cluster) => {
     await cluster.grow();
     await cluster.watch(count);
     const written = await cluster.write({ first: 0, count, valueBytes: VALUE_BYTES, everyMs: 50 });
@@ -35,25 +35,28 @@ export function visibleMs(options: ClusterOptions, count: number): Promise<reado
   });
 }
 
-/** From the end of a partition into two nodes and the others until all have what each side has written. */
+/**
+ * Partitions two nodes from the rest, writes on both sides, and returns the time from healing to
+ * convergence.
+ */
 export function healingMs(options: ClusterOptions, count: number): Promise<number> {
-  return inCluster(options, async (cluster) => {
+  return withCluster(options, async (cluster) => {
     await cluster.grow();
-    await cluster.cut(2);
+    await cluster.partition(2);
     await cluster.write({ first: 0, count, valueBytes: VALUE_BYTES, everyMs: 0 });
-    await sleep(CUT_MS);
+    await sleep(PARTITION_MS);
     let healedAtMs = 0;
     const { keysAtMs } = await cluster.until(count, () => {
       healedAtMs = monotonicNowMs();
-      return cluster.cut(0);
+      return cluster.partition(0);
     });
     return keysAtMs - healedAtMs;
   });
 }
 
-/** What nodes cost that hold keys and change nothing. */
-export function idle(options: ClusterOptions, count: number, forMs: number): Promise<Cost> {
-  return inCluster(options, async (cluster) => {
+/** Measures the resource usage of idle nodes that hold `count` keys. */
+export function measureIdle(options: ClusterOptions, count: number, forMs: number): Promise<Cost> {
+  return withCluster(options, async (cluster) => {
     await cluster.grow();
     await cluster.until(count, () =>
       cluster.write({ first: 0, count, valueBytes: VALUE_BYTES, everyMs: 0 }),
@@ -63,9 +66,13 @@ export function idle(options: ClusterOptions, count: number, forMs: number): Pro
   });
 }
 
-/** What writes cost until they are everywhere. */
-export function writing(options: ClusterOptions, count: number, everyMs: number): Promise<Cost> {
-  return inCluster(options, async (cluster) => {
+/** Measures the cost of replicating `count` writes to all nodes. */
+export function measureWrites(
+  options: ClusterOptions,
+  count: number,
+  everyMs: number,
+): Promise<Cost> {
+  return withCluster(options, async (cluster) => {
     await cluster.grow();
     return costOf(cluster, () =>
       cluster.until(count, () =>
@@ -75,28 +82,28 @@ export function writing(options: ClusterOptions, count: number, everyMs: number)
   });
 }
 
-export interface Joined {
-  /** Until the new node knew all others, and had all keys. */
+export interface JoinResult {
+  /** Time until membership converged; `keysMs` is the time until the new node had all keys. */
   readonly nodesMs: number;
   readonly keysMs: number;
   readonly cost: Cost;
-  /** What its process weighs then. */
+  /** PSS of the new node after the sync. */
   readonly memoryMb: number;
-  /** What one more write costs. */
+  /** Cost of one additional write per node. */
   readonly write: Cost;
 }
 
-/** An empty node joins others that have keys. */
-export function joining(
+/** Measures the initial sync of an empty node that joins a populated cluster. */
+export function measureJoin(
   options: ClusterOptions,
   count: number,
   valueBytes: number,
-): Promise<Joined> {
-  return inCluster(options, async (cluster) => {
+): Promise<JoinResult> {
+  return withCluster(options, async (cluster) => {
     await cluster.grow(options.size - 1);
     await cluster.until(count, () => cluster.write({ first: 0, count, valueBytes, everyMs: 0 }));
     await sleep(1000);
-    const beganMs = monotonicNowMs();
+    const startedMs = monotonicNowMs();
     let joined = { nodesAtMs: 0, keysAtMs: 0 };
     const cost = await costOf(cluster, async () => {
       await cluster.grow();
@@ -109,11 +116,11 @@ export function joining(
       ),
     );
     const { nodesAtMs, keysAtMs } = joined;
-    return { nodesMs: nodesAtMs - beganMs, keysMs: keysAtMs - beganMs, cost, memoryMb, write };
+    return { nodesMs: nodesAtMs - startedMs, keysMs: keysAtMs - startedMs, cost, memoryMb, write };
   });
 }
 
-async function inCluster<T>(
+async function withCluster<T>(
   options: ClusterOptions,
   measure: (cluster: MeshCluster) => Promise<T>,
 ): Promise<T> {
@@ -125,14 +132,14 @@ async function inCluster<T>(
   }
 }
 
-async function costOf(cluster: MeshCluster, act: () => Promise<unknown>): Promise<Cost> {
+async function costOf(cluster: MeshCluster, action: () => Promise<unknown>): Promise<Cost> {
   const usedMs = (): number => cluster.pids.reduce((sum, pid) => sum + cpuMs(pid), 0);
   const sentBytes = await cluster.sentBytes();
-  const beganMs = monotonicNowMs();
+  const startedMs = monotonicNowMs();
   const cpuBeforeMs = usedMs();
-  await act();
+  await action();
   return {
-    forMs: monotonicNowMs() - beganMs,
+    forMs: monotonicNowMs() - startedMs,
     sentBytes: (await cluster.sentBytes()) - sentBytes,
     cpuMs: usedMs() - cpuBeforeMs,
   };

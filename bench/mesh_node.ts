@@ -1,5 +1,5 @@
 /**
- * What the mesh bench wants of a node that shares keys with others, and the wire that it sends over.
+ * Node interface and instrumented network for the mesh benchmark.
  *
  * @module
  */
@@ -7,50 +7,50 @@ import type { Transport } from "../robots/transport/transport.ts";
 
 export interface NodeSettings {
   readonly id: string;
-  /** All nodes that there will be. */
+  /** IDs of all nodes, including those that have not started yet. */
   readonly ids: readonly string[];
-  /** Where those are that were opened before, in the order of `ids`. */
+  /** Addresses of the nodes already started, in the order of `ids`. */
   readonly addresses: readonly string[];
 }
 
-/** Keys are only added. */
-export interface SharingNode {
+/** A replicated, insert-only key-value store. */
+export interface BenchNode {
   readonly address: string;
-  /** Keys that are here. */
+  /** Number of keys stored locally. */
   readonly size: number;
   has(key: string): boolean;
   set(key: string, value: string): void;
-  /** Whether it knows as many others. */
-  knows(others: number): boolean;
+  /** Returns whether the node has discovered at least `others` peers. */
+  hasPeers(others: number): boolean;
 }
 
-/** @param changed To be called after something has changed here. */
+/** Opens a node, which calls `changed` whenever its data or membership changes. */
 export type OpenNode = (
   settings: NodeSettings,
   wire: Wire,
   changed: () => void,
-) => Promise<SharingNode>;
+) => Promise<BenchNode>;
 
-/** IP and UDP add this to each datagram. */
+/** Size of the IP and UDP headers. */
 const HEADER_BYTES = 28;
 
 const SENT = Promise.resolve();
 
-/** What a node sends: counted, lost by chance, and all of it where the network is cut. */
+/** Counts a node's outgoing bytes and injects packet loss and partitions. */
 export class Wire {
   sentBytes = 0;
   loss = 0;
-  /** Names and addresses. */
-  cut: ReadonlySet<string> = new Set();
+  /** IDs and addresses of unreachable nodes. */
+  blocked: ReadonlySet<string> = new Set();
 
-  readonly over = (socket: Transport): Transport => ({
+  readonly wrap = (socket: Transport): Transport => ({
     self: socket.self,
     start: (handlers) => socket.start(handlers),
-    forget: (source) => socket.forget(source),
+    discard: (source) => socket.discard(source),
     close: () => socket.close(),
     send: (to, datagram) => {
       this.sentBytes += HEADER_BYTES + datagram.length;
-      return this.cut.has(to) || Math.random() < this.loss ? SENT : socket.send(to, datagram);
+      return this.blocked.has(to) || Math.random() < this.loss ? SENT : socket.send(to, datagram);
     },
   });
 }

@@ -1,5 +1,5 @@
 /**
- * One node of the mesh bench, as a process.
+ * Child process that runs one node of the mesh benchmark.
  *
  * @module
  */
@@ -7,15 +7,15 @@ import { randomBytes } from "node:crypto";
 import { monotonicNowMs } from "../robots/platform/clock.ts";
 import { sleep } from "../robots/platform/deadline.ts";
 import { MESH_CONTENDERS, type MeshContenderName } from "./mesh_contender.ts";
-import { type NodeSettings, type SharingNode, Wire } from "./mesh_node.ts";
+import { type NodeSettings, type BenchNode, Wire } from "./mesh_node.ts";
 import { serve } from "./peer.ts";
 
 export interface Writes {
-  /** Keys are numbered. */
+  /** Index of the first key. */
   readonly first: number;
   readonly count: number;
   readonly valueBytes: number;
-  /** Between two writes; 0: as fast as it goes. */
+  /** Delay between writes, or 0 for no delay. */
   readonly everyMs: number;
 }
 
@@ -26,26 +26,26 @@ export type MeshRequest =
       readonly loss: number;
     } & NodeSettings)
   | ({ readonly do: "write" } & Writes)
-  /** Notes from now on when each of so many keys comes. */
+  /** Starts recording the arrival times of the first `count` keys. */
   | { readonly do: "watch"; readonly count: number }
-  /** Notes when so many nodes, this one too, and keys are here. `wait` waits for that. */
+  /** Sets the node count (including this node) and key count that `wait` waits for. */
   | { readonly do: "expect"; readonly nodes: number; readonly keys: number }
   | { readonly do: "wait" }
-  | { readonly do: "cut"; readonly from: readonly string[] }
+  | { readonly do: "partition"; readonly from: readonly string[] }
   | { readonly do: "meter" };
 
-/** Times are by one clock for all processes of this machine, milliseconds. */
+/** Timestamps are in milliseconds, on a clock shared by all processes on the machine. */
 export interface MeshReply {
   readonly address?: string;
-  /** When each key was written, or came. */
+  /** Time at which each key was written or received. */
   readonly timesMs?: readonly number[];
-  /** When all nodes were known, and all keys here. */
+  /** Time at which the expected node count was reached; `keysAtMs` is the same for keys. */
   readonly nodesAtMs?: number;
   readonly keysAtMs?: number;
   readonly sentBytes?: number;
 }
 
-/** What is waited for. */
+/** The condition that a `wait` request waits for. */
 interface Expectation extends PromiseWithResolvers<MeshReply> {
   readonly nodes: number;
   readonly keys: number;
@@ -53,20 +53,20 @@ interface Expectation extends PromiseWithResolvers<MeshReply> {
   keysAtMs?: number;
 }
 
-/** Writes in a row, so that what they cause gets its turn. */
+/** Number of writes before yielding to the event loop so that replication can proceed. */
 const BLOCK_WRITES = 100;
 
 const wire = new Wire();
 const arrivedMs: number[] = [];
 let watched = 0;
 let expected: Expectation | undefined;
-let node: SharingNode | undefined;
+let node: BenchNode | undefined;
 
 serve(async (request: MeshRequest): Promise<MeshReply> => {
   switch (request.do) {
     case "open":
       wire.loss = request.loss;
-      node = await MESH_CONTENDERS[request.name](request, wire, look);
+      node = await MESH_CONTENDERS[request.name](request, wire, checkProgress);
       return { address: node.address };
     case "write":
       return { timesMs: await write(request) };
@@ -75,12 +75,12 @@ serve(async (request: MeshRequest): Promise<MeshReply> => {
       return {};
     case "expect":
       expected = { ...Promise.withResolvers(), nodes: request.nodes, keys: request.keys };
-      look();
+      checkProgress();
       return {};
     case "wait":
       return expected!.promise;
-    case "cut":
-      wire.cut = new Set(request.from);
+    case "partition":
+      wire.blocked = new Set(request.from);
       return {};
     default:
       return { sentBytes: wire.sentBytes, timesMs: arrivedMs };
@@ -100,20 +100,20 @@ async function write({ first, count, valueBytes, everyMs }: Writes): Promise<num
     if (everyMs > 0) await sleep(everyMs);
     else if (i % BLOCK_WRITES === 0) await new Promise(setImmediate);
   }
-  look();
+  checkProgress();
   return timesMs;
 }
 
-/** Something may have changed. */
-function look(): void {
-  // It may change before it is open.
+/** Records newly arrived keys and resolves the pending expectation if it is met. */
+function checkProgress(): void {
+  // Change events can fire while the node is still opening.
   if (node === undefined) return;
   const nowMs = monotonicNowMs();
   for (let number = 0; number < watched; number++) {
     if (arrivedMs[number] === undefined && node.has(keyOf(number))) arrivedMs[number] = nowMs;
   }
   if (expected === undefined) return;
-  if (node.knows(expected.nodes - 1)) expected.nodesAtMs ??= nowMs;
+  if (node.hasPeers(expected.nodes - 1)) expected.nodesAtMs ??= nowMs;
   if (node.size >= expected.keys) expected.keysAtMs ??= nowMs;
   const { nodesAtMs, keysAtMs } = expected;
   if (nodesAtMs !== undefined && keysAtMs !== undefined) expected.resolve({ nodesAtMs, keysAtMs });

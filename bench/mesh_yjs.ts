@@ -1,6 +1,6 @@
 /**
- * A node that shares keys in the way of y-websocket: a Yjs document at each node, and the first one passes on
- * what the others change, over TCP.
+ * Yjs baseline modeled on y-websocket: each node has a document, and the first node relays updates
+ * over TCP.
  *
  * @module
  */
@@ -9,7 +9,7 @@ import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { applyUpdate, Doc, encodeStateAsUpdate } from "yjs";
 import type { OpenNode } from "./mesh_node.ts";
 
-/** IP and TCP add this to each segment. */
+/** Size of the IP and TCP headers. */
 const HEADER_BYTES = 52;
 
 const LENGTH_BYTES = 4;
@@ -17,7 +17,7 @@ const LENGTH_BYTES = 4;
 export const openYjs: OpenNode = async ({ addresses: [first] }, wire, changed) => {
   const doc = new Doc();
   const state = doc.getMap<string>("keys");
-  // Its own size is counted anew each time.
+  // Track the size here because `Y.Map.size` recounts the keys on every access.
   let size = 0;
   state.observe(({ keysChanged }) => void (size += keysChanged.size));
   const sockets = new Set<Socket>();
@@ -51,11 +51,11 @@ export const openYjs: OpenNode = async ({ addresses: [first] }, wire, changed) =
     },
     has: (key) => state.has(key),
     set: (key, value) => void state.set(key, value),
-    knows: () => true,
+    hasPeers: () => true,
   };
 };
 
-function readFrames(socket: Socket, take: (frame: Uint8Array) => void): void {
+function readFrames(socket: Socket, onFrame: (frame: Uint8Array) => void): void {
   let parts: Buffer[] = [];
   let left = 0;
   socket.on("data", (data: Buffer) => {
@@ -67,7 +67,7 @@ function readFrames(socket: Socket, take: (frame: Uint8Array) => void): void {
       const length = bytes.length < LENGTH_BYTES ? 0 : bytes.readUInt32LE();
       left = LENGTH_BYTES + length - bytes.length;
       if (left > 0) break;
-      take(bytes.subarray(LENGTH_BYTES, LENGTH_BYTES + length));
+      onFrame(bytes.subarray(LENGTH_BYTES, LENGTH_BYTES + length));
       bytes = bytes.subarray(LENGTH_BYTES + length);
     }
     parts = [bytes];

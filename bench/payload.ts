@@ -1,5 +1,5 @@
 /**
- * The message that the transport benches send: a real envelope around 64 bytes.
+ * Test message for the transport benchmarks: a real envelope with a 64-byte payload.
  *
  * @module
  */
@@ -7,13 +7,13 @@ import { robotId } from "../robots/engine/ids.ts";
 import type { Message } from "../robots/engine/message.ts";
 import type { ReplicaCodec } from "../robots/engine/replica.ts";
 
-/** Bytes that a message carries, as an entry of the baseline does. */
+/** Payload size of both our messages and the baseline's stream entries. */
 export const PAYLOAD_BYTES = 64;
 
 export const SENDER = robotId("r1");
 export const RECEIVER = robotId("r2");
 
-/** Leaves bytes as they are: the load is measured in codec.ts. */
+/** Pass-through codec. Payload encoding is measured separately in codec.ts. */
 export const bytesCodec: ReplicaCodec<Uint8Array, Uint8Array> = {
   encodeSummary: (bytes) => bytes,
   decodeSummary: (bytes) => bytes,

@@ -1,5 +1,5 @@
 /**
- * Child processes of a bench, which always end with it.
+ * Benchmark child processes, which are killed when the parent exits.
  *
  * @module
  */
@@ -7,25 +7,25 @@ import { type ChildProcess, fork } from "node:child_process";
 import { join } from "node:path";
 import { withDeadline } from "../robots/platform/deadline.ts";
 
-/** Enough for a busy machine, unless the caller needs more. */
+/** Default request timeout, long enough for a busy machine. */
 const REQUEST_MS_MAX = 60_000;
 
-/** Those that live: killed when the bench ends, however it ends. */
-const living = new Set<ChildProcess>();
+/** Running child processes, to be killed on exit. */
+const children = new Set<ChildProcess>();
 
 process.on("exit", () => {
-  for (const child of living) child.kill("SIGKILL");
+  for (const child of children) child.kill("SIGKILL");
 });
 
-/** Another process of the bench, seen from the one that started it. */
+/** The parent's handle to a child process. */
 export class Peer {
   readonly pid: number;
   readonly #process: ChildProcess;
   readonly #exited: Promise<void>;
 
   /**
-   * @param file A program in this folder, which calls {@linkcode serve}.
-   * @param settings Reaches it as its one argument, as JSON.
+   * @param file A script in this directory that calls {@linkcode serve}.
+   * @param settings Passed to the script as a single JSON argument.
    */
   constructor(file: string, settings: object, env: NodeJS.ProcessEnv = {}) {
     this.#process = fork(join(import.meta.dirname, file), [JSON.stringify(settings)], {
@@ -33,26 +33,26 @@ export class Peer {
     });
     this.pid = this.#process.pid ?? 0;
     this.#process.setMaxListeners(0);
-    living.add(this.#process);
+    children.add(this.#process);
     this.#exited = new Promise((resolve) => {
       this.#process.once("exit", () => {
-        living.delete(this.#process);
+        children.delete(this.#process);
         resolve();
       });
     });
   }
 
-  /** Sends a request and waits for the reply; one at a time. */
-  ask<Reply>(request: object, patienceMs: number = REQUEST_MS_MAX): Promise<Reply> {
+  /** Sends a request and waits for the reply. Only one request may be pending at a time. */
+  request<Reply>(request: object, timeoutMs: number = REQUEST_MS_MAX): Promise<Reply> {
     const { promise, resolve, reject } = Promise.withResolvers<Reply>();
     this.#process.once("message", (reply) => resolve(reply as Reply));
-    void this.#exited.then(() => reject(new Error(`a bench process ended: ${this.pid}`)));
+    void this.#exited.then(() => reject(new Error(`benchmark process ${this.pid} exited`)));
     this.#process.send(request);
-    return withDeadline(promise, patienceMs, `asking for ${JSON.stringify(request)}`);
+    return withDeadline(promise, timeoutMs, `requesting ${JSON.stringify(request)}`);
   }
 
-  /** Sends a message without a reply. */
-  tell(message: object, done?: () => void): void {
+  /** Sends a message without waiting for a reply. */
+  send(message: object, done?: () => void): void {
     if (this.#process.connected) this.#process.send(message, () => done?.());
   }
 
@@ -62,15 +62,15 @@ export class Peer {
   }
 }
 
-/** In the child process: its settings. */
-export function settingsOfPeer(): unknown {
+/** Returns the settings that the parent passed to this child process. */
+export function peerSettings(): unknown {
   return JSON.parse(process.argv[2] ?? "{}");
 }
 
-/** Inside such a process: answers requests until the bench goes away. */
-export function serve(answer: (request: never) => object | Promise<object>): void {
+/** Handles requests in a child process until the parent disconnects. */
+export function serve(handler: (request: never) => object | Promise<object>): void {
   process.on("disconnect", () => process.exit(0));
   process.on("message", (request) => {
-    void Promise.resolve(answer(request as never)).then((reply) => process.send!(reply));
+    void Promise.resolve(handler(request as never)).then((reply) => process.send!(reply));
   });
 }

@@ -1,5 +1,5 @@
 /**
- * The program as plain JavaScript, as a compiler would leave it: the baseline of start times.
+ * Writes a type-stripped copy of the sources, used as the baseline for startup time.
  *
  * @module
  */
@@ -21,9 +21,9 @@ const ROOT = join(import.meta.dirname, "..");
 const IMPORT = /(from\s+"|import\(")(\.{1,2}\/[^"]*)\.ts"/g;
 
 export interface PlainProgram {
-  /** Of a robot. */
+  /** Path of the robot entry point. */
   readonly path: string;
-  /** Where all modules are. */
+  /** Root directory of the copy. */
   readonly directory: string;
   readonly remove: () => void;
 }
@@ -32,7 +32,7 @@ export function writePlainJavascript(): PlainProgram {
   const directory = mkdtempSync(join(tmpdir(), "hearsay-bench-"));
   const remove = (): void => rmSync(directory, { recursive: true, force: true });
   process.once("exit", remove);
-  quietly(() => {
+  withoutWarnings(() => {
     for (const path of globSync("{robots,coordinator,apps,cli}/**/*.ts", { cwd: ROOT })) {
       const source = readFileSync(join(ROOT, path), "utf8");
       const code = stripTypeScriptTypes(source).replaceAll(IMPORT, '$1$2.js"');
@@ -52,7 +52,7 @@ function write(path: string, content: string): void {
 }
 
 /** Suppresses the warning that type stripping is experimental. */
-function quietly(work: () => void): void {
+function withoutWarnings(work: () => void): void {
   const listeners = process.listeners("warning");
   process.removeAllListeners("warning");
   work();

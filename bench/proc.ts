@@ -1,38 +1,42 @@
 /**
- * CPU and memory of a process, from /proc. NaN on other systems than Linux.
+ * Reads process CPU and memory usage from /proc. Results are NaN on systems other than Linux.
  *
  * @module
  */
 import { readFileSync } from "node:fs";
 
-/** A clock tick of /proc: 1/100 s on every Linux that Node runs on. */
+/** Unit of CPU time in /proc (USER_HZ is 100 on every Linux platform that Node supports). */
 const TICK_MS = 10;
 
-/** CPU time that `pid` has used since it began, user and system, milliseconds. */
+/** Returns the total user and system CPU time of `pid`, in milliseconds. */
 export function cpuMs(pid: number): number {
-  // The name in brackets may hold spaces; the fields after it count from 3.
+  // Skip the parenthesized command name, which may contain spaces. Index 0 is then field 3.
   const fields = read(`/proc/${pid}/stat`).split(") ").at(-1)!.split(" ");
   return (Number(fields[11]) + Number(fields[12])) * TICK_MS;
 }
 
-/** Measures the CPU time of some processes from now on. */
+/** Measures the CPU usage of a set of processes, starting at construction. */
 export class CpuMeter {
-  readonly #beganMs = performance.now();
+  readonly #startedMs = performance.now();
   readonly #beforeMs: ReadonlyMap<number, number>;
 
   constructor(pids: readonly number[]) {
     this.#beforeMs = new Map(pids.map((pid) => [pid, cpuMs(pid)]));
   }
 
-  /** All of them until now, percent of one core; one that has ended does not count. */
+  /**
+   * Returns the combined usage as a percentage of one core, ignoring processes that have exited.
+   */
   percent(): number {
     let usedMs = 0;
     for (const [pid, beforeMs] of this.#beforeMs) usedMs += cpuMs(pid) - beforeMs || 0;
-    return (100 * usedMs) / (performance.now() - this.#beganMs);
+    return (100 * usedMs) / (performance.now() - this.#startedMs);
   }
 }
 
-/** Proportional set size: own memory, and its part of what it shares, megabytes. */
+/**
+ * Returns the proportional set size (private memory plus a share of shared memory) in megabytes.
+ */
 export function pssMb(pid: number): number {
   const kilobytes = /^Pss:\s+(\d+) kB$/m.exec(read(`/proc/${pid}/smaps_rollup`))?.[1];
   return Number(kilobytes ?? Number.NaN) / 1024;

@@ -1,31 +1,34 @@
 /**
- * The cost of finding out what two replicas lack: bytes and round trips of every strategy beside
- * the minimum for ids of 64 bits, and how long riblt takes to encode its symbols.
+ * Benchmarks set reconciliation: bytes and round trips per strategy against the lower bound for
+ * 64-bit IDs, and RIBLT encoding time.
  *
  * @module
  */
 import { NumberedEntries } from "../tools/reconciliation/numbered_entries.ts";
-import { FLOOR_BYTES_EACH, ORIGINS } from "../tools/reconciliation/reconciliation.ts";
 import {
-  type Finding,
+  LOWER_BOUND_BYTES_PER_DIFFERENCE,
+  ORIGINS,
+} from "../tools/reconciliation/reconciliation.ts";
+import {
+  type StrategyCost,
   FULL_PLAN,
   QUICK_PLAN,
-  reconciliationFindings,
+  measureStrategies,
 } from "../tools/reconciliation/reconciliation_table.ts";
 import { CodedSymbols } from "../robots/reconcile/coded_symbols.ts";
 import type { EntryIndex } from "../robots/reconcile/entry_index.ts";
 import { Reconcilable } from "../robots/reconcile/reconcilable.ts";
 import { symbolsFor } from "../robots/reconcile/riblt.ts";
 import { atLeast, atMost, type BenchContext, type Benchmark, type Row } from "./benchmark.ts";
-import { median, range } from "./statistics.ts";
+import { median, range } from "../tools/statistics.ts";
 
-/** The smallest number of differences with a mark. */
-const MARKED_DIFFERENCES = 100;
-/** What delta may need for each origin besides a tenth of what is missing. */
+/** The RIBLT targets apply only with at least this many differences. */
+const TARGET_DIFFERENCES_MIN = 100;
+/** Per-origin overhead allowed for the delta strategy, in addition to 10% of the missing bytes. */
 const ORIGIN_BYTES = 16;
 const MISSING_SHARE_MAX = 1.1;
 const FLOORS_MAX = 2.5;
-/** Smaller trees are soon sent as a whole. */
+/** Set size at which the target against Merkle applies. Smaller trees are cheap to send in full. */
 const BELOW_MERKLE_ENTRIES = 1_000_000;
 const BELOW_MERKLE = 10;
 const ENCODE_ENTRIES = 1_000_000;
@@ -35,24 +38,24 @@ const ENCODE_ROUNDS = 7;
 
 export const reconcile: Benchmark = {
   name: "reconcile",
-  about: "bytes and round trips of every reconciliation strategy, against the 8d-byte floor",
+  description: "bytes and round trips per reconciliation strategy vs. 8 bytes per difference",
   run: ({ quick, progress }: BenchContext) => {
     const plan = quick ? QUICK_PLAN : FULL_PLAN;
-    const findings = [...reconciliationFindings(plan, progress)];
-    progress("the symbols of riblt");
+    const findings = [...measureStrategies(plan, progress)];
+    progress("riblt encoding");
     return Promise.resolve([...rowsOf(findings), encodeRow(plan.sizes.at(-1)!)]);
   },
 };
 
-function rowsOf(findings: readonly Finding[]): Row[] {
-  return findings.flatMap((finding) => [costRow(finding), ...marks(finding, findings)]);
+function rowsOf(findings: readonly StrategyCost[]): Row[] {
+  return findings.flatMap((finding) => [costRow(finding), ...targetRows(finding, findings)]);
 }
 
-function costRow(finding: Finding): Row {
+function costRow(finding: StrategyCost): Row {
   const { strategy, differences, overheadBytes, trips } = finding;
-  const floor = FLOOR_BYTES_EACH * differences;
+  const floor = LOWER_BOUND_BYTES_PER_DIFFERENCE * differences;
   return {
-    what: `${title(finding)}: ${strategy}`,
+    label: `${title(finding)}: ${strategy}`,
     ours: `${overheadBytes} bytes, ${trips} round trips`,
     baseline: floor === 0 ? "" : `${floor} bytes floor`,
     value: floor === 0 ? overheadBytes : overheadBytes / floor,
@@ -60,61 +63,61 @@ function costRow(finding: Finding): Row {
   };
 }
 
-function marks(finding: Finding, findings: readonly Finding[]): Row[] {
-  const { strategy, differences, entries, findingBytes, findingTrips } = finding;
+function targetRows(finding: StrategyCost, findings: readonly StrategyCost[]): Row[] {
+  const { strategy, differences, entries, discoveryBytes, discoveryTrips } = finding;
   const rows: Row[] = [];
-  if (strategy === "riblt" && differences >= MARKED_DIFFERENCES) {
-    const floor = FLOOR_BYTES_EACH * differences;
+  if (strategy === "riblt" && differences >= TARGET_DIFFERENCES_MIN) {
+    const floor = LOWER_BOUND_BYTES_PER_DIFFERENCE * differences;
     const tree = findings.find(
       (other) =>
         other.strategy === "merkle" &&
         other.entries === entries &&
         other.differences === differences,
     )!;
-    const ours = `${findingBytes} bytes, ${findingTrips} round trips`;
+    const ours = `${discoveryBytes} bytes, ${discoveryTrips} round trips`;
     rows.push(
       {
-        what: "  until the difference is known",
+        label: "  finding the difference: bytes",
         ours,
         baseline: `${floor} bytes floor`,
-        value: findingBytes / floor,
-        mark: atMost(FLOORS_MAX),
+        value: discoveryBytes / floor,
+        target: atMost(FLOORS_MAX),
       },
       {
-        what: "  the same, in round trips",
+        label: "  finding the difference: round trips",
         ours: "",
         baseline: "",
-        value: findingTrips,
+        value: discoveryTrips,
         unit: "round trips",
-        mark: atMost(1),
+        target: atMost(1),
       },
       {
-        what: "  the same, below merkle",
+        label: "  finding the difference: savings vs. merkle",
         ours,
-        baseline: `${tree.findingBytes} bytes, ${tree.findingTrips} round trips`,
-        value: tree.findingBytes / findingBytes,
-        ...(entries === BELOW_MERKLE_ENTRIES ? { mark: atLeast(BELOW_MERKLE) } : {}),
+        baseline: `${tree.discoveryBytes} bytes, ${tree.discoveryTrips} round trips`,
+        value: tree.discoveryBytes / discoveryBytes,
+        ...(entries === BELOW_MERKLE_ENTRIES ? { target: atLeast(BELOW_MERKLE) } : {}),
       },
     );
   }
-  if (strategy === "delta" && differences > 0) rows.push(deltaMark(finding));
+  if (strategy === "delta" && differences > 0) rows.push(deltaTargetRow(finding));
   return rows;
 }
 
-function deltaMark({ missingBytes, overheadBytes }: Finding): Row {
+function deltaTargetRow({ missingBytes, overheadBytes }: StrategyCost): Row {
   const sent = missingBytes + overheadBytes - ORIGIN_BYTES * ORIGINS.length;
   return {
-    what: `  all it sends, less ${ORIGIN_BYTES} bytes for each of ${ORIGINS.length} origins`,
+    label: `  total sent, minus ${ORIGIN_BYTES} bytes for each of ${ORIGINS.length} origins`,
     ours: `${sent} bytes`,
     baseline: `${missingBytes} bytes missing`,
     value: sent / missingBytes,
-    mark: atMost(MISSING_SHARE_MAX),
+    target: atMost(MISSING_SHARE_MAX),
   };
 }
 
 /**
- * How long a replica takes to make the symbols that a peer needs for {@linkcode ENCODED_DIFFERENCES}
- * differences, from its ids alone; beside the least one can do with every id.
+ * Measures the time to encode enough symbols for {@linkcode ENCODED_DIFFERENCES} differences with
+ * no cache. The baseline is a single pass over all IDs.
  */
 function encodeRow(entries: number): Row {
   const counts = new Map([["r000", entries]]);
@@ -129,29 +132,29 @@ function encodeRow(entries: number): Row {
     ratios.push(ours / baseline);
   }
   return {
-    what: `riblt: ${symbols} symbols of ${entries} entries, from nothing`,
+    label: `riblt: ${symbols} symbols of ${entries} entries, uncached`,
     ours: `${median(ratios).toFixed(0)}x one pass over all ids`,
     baseline: `${(median(timesMs) / median(ratios)).toFixed(1)} ms one pass`,
     value: median(timesMs),
     range: range(timesMs),
     unit: "ms",
-    ...(entries === ENCODE_ENTRIES ? { mark: atMost(ENCODE_MS_MAX) } : {}),
+    ...(entries === ENCODE_ENTRIES ? { target: atMost(ENCODE_MS_MAX) } : {}),
   };
 }
 
-function elapsedMs(act: () => unknown): number {
+function elapsedMs(action: () => unknown): number {
   const fromMs = performance.now();
-  act();
+  action();
   return performance.now() - fromMs;
 }
 
-/** The exclusive or of all ids: what an index of them costs at least. */
+/** XORs all IDs, as a lower bound on the cost of indexing them. */
 function digestOf({ high, low, slotsEnd }: EntryIndex): number {
   let digest = 0;
   for (let slot = 0; slot < slotsEnd; slot++) digest ^= high[slot]! ^ low[slot]!;
   return digest;
 }
 
-function title({ entries, differences }: Finding): string {
+function title({ entries, differences }: StrategyCost): string {
   return `n = ${entries}, d = ${differences}`;
 }

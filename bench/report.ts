@@ -1,35 +1,35 @@
 /**
- * The rows of a benchmark as text.
+ * Formats benchmark results as a text table.
  *
  * @module
  */
 import { table } from "../coordinator/ui/terminal/table.ts";
-import { isReached, type Row } from "./benchmark.ts";
+import { meetsTarget, type Row } from "./benchmark.ts";
 
 export function report(name: string, rows: readonly Row[]): string {
-  const columns = [name, "ours", "baseline", "value", "mark", ""].map((title) => ({ title }));
+  const columns = [name, "ours", "baseline", "value", "target", ""].map((title) => ({ title }));
   return table(columns, rows.map(cells), process.stdout).join("\n");
 }
 
 function cells(row: Row): string[] {
-  const { what, ours, baseline, value, mark, range } = row;
-  const spread = range && ` (${written(range[0])}–${valueWithUnit(row, range[1])})`;
-  const reached = isReached(row);
-  const sign = mark?.sense === "at least" ? ">=" : "<=";
+  const { label, ours, baseline, value, target, range } = row;
+  const spread = range && ` (${formatNumber(range[0])}–${valueWithUnit(row, range[1])})`;
+  const reached = meetsTarget(row);
+  const sign = target?.direction === "at least" ? ">=" : "<=";
   return [
-    what,
+    label,
     ours,
     baseline || "–",
     `${valueWithUnit(row, value)}${spread ?? ""}`,
-    mark === undefined ? "–" : `${sign} ${valueWithUnit(row, mark.limit)}`,
+    target === undefined ? "–" : `${sign} ${valueWithUnit(row, target.limit)}`,
     reached === undefined ? "" : reached ? "reached" : "MISSED",
   ];
 }
 
 function valueWithUnit({ unit = "x" }: Row, value: number): string {
-  return unit === "x" ? `${written(value)}x` : `${written(value)} ${unit}`;
+  return unit === "x" ? `${formatNumber(value)}x` : `${formatNumber(value)} ${unit}`;
 }
 
-function written(value: number): string {
+function formatNumber(value: number): string {
   return value >= 1000 ? String(Math.round(value)) : String(Number(value.toPrecision(3)));
 }

@@ -1,22 +1,21 @@
 /**
- * Contenders measured in turns, so that whatever else the machine does meets all of them alike.
+ * Interleaves measurements so that background load affects all contenders equally.
  *
  * @module
  */
-import { median, range } from "./statistics.ts";
+import { median, range } from "../tools/statistics.ts";
 
-/** One measurement of one contender; the unit is the benchmark's. */
+/** Takes one sample from a contender, in a unit chosen by the benchmark. */
 export type Measure = () => number | Promise<number>;
 
 export type Rounds<Name extends string> = Readonly<Record<Name, readonly number[]>>;
 
 /**
- * Measures each contender once a round, in the same order; the first round warms up and does not
- * count.
+ * Measures each contender once per round, in a fixed order, after one warm-up round.
  *
- * @param count Rounds that count.
+ * @param count Number of rounds, excluding the warm-up.
  */
-export async function inTurns<Name extends string>(
+export async function interleave<Name extends string>(
   count: number,
   contenders: Readonly<Record<Name, Measure>>,
 ): Promise<Rounds<Name>> {
@@ -34,7 +33,10 @@ export async function inTurns<Name extends string>(
   return samples;
 }
 
-/** Ours over the baseline, round by round: what drifts between rounds falls out. */
+/**
+ * Returns the median and range of per-round ratios to the baseline, which cancels drift between
+ * rounds.
+ */
 export function ratio(
   ours: readonly number[],
   baseline: readonly number[],

@@ -1,5 +1,5 @@
 /**
- * `hearsay scores` beside as little as hono needs to keep scores, and how soon other nodes know of one.
+ * Benchmarks `hearsay scores` against a minimal Hono server, and measures replication latency.
  *
  * @module
  */
@@ -12,27 +12,29 @@ import { atLeast, atMost, type BenchContext, type Benchmark, type Row } from "./
 import { load } from "./http_load.ts";
 import { Peer } from "./peer.ts";
 import { cpuMs } from "./proc.ts";
-import { inTurns, ratio } from "./rounds.ts";
+import { interleave, ratio } from "./rounds.ts";
 import type { ScoresPeerSettings, ScoresReply } from "./scores_peer.ts";
 import { trafficRows } from "./scores_traffic.ts";
-import { median, quantile } from "./statistics.ts";
+import { median, quantile } from "../tools/statistics.ts";
 
 const PLAYERS = 100_000;
 
 const LOSS = 0.3;
 
-/** A change that takes longer has got lost. */
+/** Timeout after which an update is considered lost. */
 const CHANGE_MS_MAX = 30_000;
 
 export const scores: Benchmark = {
   name: "scores",
-  about: "a leaderboard of 100,000 players, against bare hono",
+  description: "leaderboard with 100,000 players vs. bare Hono",
   async run(context) {
     return [...(await rates(context)), ...(await delays(context)), ...(await trafficRows(context))];
   },
 };
 
-/** Requests in a second of a server's CPU time: what it answers when nothing else needs the machine. */
+/**
+ * Formats requests per second of server CPU time, which approximates throughput on an idle machine.
+ */
 function perSecond(perMs: readonly number[]): string {
   return `${median(perMs).toFixed(1)} k/s`;
 }
@@ -45,33 +47,32 @@ async function rates({ quick, progress }: BenchContext): Promise<Row[]> {
   try {
     const count = quick ? 10_000 : 50_000;
     progress("100,000 players");
-    const [ours, hono] = (await Promise.all(peers.map((peer) => peer.ask<ScoresReply>({})))) as [
-      ScoresReply,
-      ScoresReply,
-    ];
-    const measure = async (what: string, pathOf: (i: number) => string): Promise<Row> => {
-      progress(what);
+    const [ours, hono] = (await Promise.all(
+      peers.map((peer) => peer.request<ScoresReply>({})),
+    )) as [ScoresReply, ScoresReply];
+    const measure = async (label: string, pathOf: (i: number) => string): Promise<Row> => {
+      progress(label);
       const rate = async (peer: Peer, { url }: ScoresReply): Promise<number> => {
         const beforeMs = cpuMs(peer.pid);
         await load(url, count, pathOf);
         return count / (cpuMs(peer.pid) - beforeMs);
       };
-      const measured = await inTurns(quick ? 1 : 15, {
+      const measured = await interleave(quick ? 1 : 15, {
         ours: () => rate(peers[0]!, ours),
         hono: () => rate(peers[1]!, hono),
       });
       return {
-        what,
+        label,
         ours: perSecond(measured.ours),
         baseline: `${perSecond(measured.hono)} bare hono`,
         ...ratio(measured.ours, measured.hono),
-        mark: atLeast(0.6),
+        target: atLeast(0.6),
       };
     };
     const playerOf = (i: number): string => `player${(i * 7919) % PLAYERS}`;
     return [
       await measure("updates", (i) => `/update?playerId=${playerOf(i)}&score=${i}`),
-      await measure("reads of a player and the rank", (i) => `/players/${playerOf(i)}`),
+      await measure("player and rank lookups", (i) => `/players/${playerOf(i)}`),
       await pageRow(peers[0]!, quick ? 200 : 5000),
     ];
   } finally {
@@ -79,16 +80,16 @@ async function rates({ quick, progress }: BenchContext): Promise<Row[]> {
   }
 }
 
-/** Inside the server: from a request to its answer. */
+/** Measures the server-side latency of a leaderboard page. */
 async function pageRow(peer: Peer, count: number): Promise<Row> {
-  const { pagesMs = [] } = await peer.ask<ScoresReply>({ pages: count });
+  const { pagesMs = [] } = await peer.request<ScoresReply>({ pages: count });
   return {
-    what: "ten players around one, in the server, p99",
+    label: "page of ten around a player, server time, p99",
     ours: `${quantile(pagesMs, 0.99).toFixed(3)} ms`,
     baseline: "",
     value: quantile(pagesMs, 0.99),
     unit: "ms",
-    mark: atMost(1),
+    target: atMost(1),
   };
 }
 
@@ -96,21 +97,21 @@ async function delays({ quick, progress }: BenchContext): Promise<Row[]> {
   const rows: Row[] = [];
   for (const loss of [0, LOSS]) {
     progress(`three nodes, ${100 * loss} % loss`);
-    const delaysMs = await changes(loss, quick ? 30 : 300);
+    const delaysMs = await measureReplication(loss, quick ? 30 : 300);
     rows.push({
-      what: `an update is on both other nodes, ${100 * loss} % loss, p99`,
+      label: `update replicated to both peers, ${100 * loss} % loss, p99`,
       ours: `${Math.round(quantile(delaysMs, 0.99))} ms`,
       baseline: `${Math.round(median(delaysMs))} ms p50`,
       value: quantile(delaysMs, 0.99),
       unit: "ms",
-      mark: atMost(loss === 0 ? 100 : 1000),
+      target: atMost(loss === 0 ? 100 : 1000),
     });
   }
   return rows;
 }
 
-/** How long each of some updates takes from the request until all nodes have it. */
-async function changes(loss: number, count: number): Promise<number[]> {
+/** Returns the time from each update request until all nodes have the update, in milliseconds. */
+async function measureReplication(loss: number, count: number): Promise<number[]> {
   const nodes: ScoresServer[] = [];
   for (const id of ["node1", "node2", "node3"]) {
     const peers = nodes.map(({ url }) => new URL(url).host);
@@ -120,25 +121,28 @@ async function changes(loss: number, count: number): Promise<number[]> {
     nodes.push(await ScoresServer.open({ id, peers, ...address, through }));
   }
   const [first, ...others] = nodes as [ScoresServer, ...ScoresServer[]];
-  const met = new EventTarget();
-  first.mesh.on("peer", () => first.mesh.peers.length === 2 && met.dispatchEvent(new Event("all")));
-  if (first.mesh.peers.length < 2) await once(met, "all");
+  const discovery = new EventTarget();
+  first.mesh.on(
+    "peer",
+    () => first.mesh.peers.length === 2 && discovery.dispatchEvent(new Event("all")),
+  );
+  if (first.mesh.peers.length < 2) await once(discovery, "all");
   const delaysMs: number[] = [];
   for (let i = 0; i < count; i++) {
-    const beganMs = performance.now();
+    const startedMs = performance.now();
     const arrived = others.map(
       ({ mesh }) =>
         new Promise<void>((resolve) => {
-          const forget = mesh.on("change", ({ value }) => {
+          const unsubscribe = mesh.on("change", ({ value }) => {
             if (!Array.isArray(value) || value[0] !== i) return;
-            forget();
+            unsubscribe();
             resolve();
           });
         }),
     );
     await fetch(`${first.url}update?playerId=eve&score=${i}`, { method: "POST" });
-    await withDeadline(Promise.all(arrived), CHANGE_MS_MAX, "an update");
-    delaysMs.push(performance.now() - beganMs);
+    await withDeadline(Promise.all(arrived), CHANGE_MS_MAX, "replicating an update");
+    delaysMs.push(performance.now() - startedMs);
   }
   await Promise.all(nodes.map((node) => node.close()));
   return delaysMs;

@@ -1,30 +1,30 @@
 /**
- * A server of the bench of scores, as a process: `hearsay scores`, or as little as hono needs to keep scores.
+ * Child process for the scores benchmark. Runs either `hearsay scores` or a minimal Hono server.
  *
  * @module
  */
 import { serve as listen } from "@hono/node-server";
 import { Hono } from "hono";
 import { ScoresServer } from "../apps/scores/server.ts";
-import { serve, settingsOfPeer } from "./peer.ts";
+import { serve, peerSettings } from "./peer.ts";
 
 export interface ScoresPeerSettings {
   readonly name: "scores" | "hono";
   readonly players: number;
 }
 
-/** With `pages`: so many pages of the leaderboard are asked for inside of the server. */
+/** Starts the server or, if `pages` is set, times that many in-process leaderboard requests. */
 export interface ScoresRequest {
   readonly pages?: number;
 }
 
 export interface ScoresReply {
   readonly url: string;
-  /** How long each page took. */
+  /** Latency of each page request. */
   readonly pagesMs?: readonly number[];
 }
 
-const { name, players } = settingsOfPeer() as ScoresPeerSettings;
+const { name, players } = peerSettings() as ScoresPeerSettings;
 
 let server: ScoresServer;
 
@@ -33,7 +33,7 @@ serve(async ({ pages }: ScoresRequest): Promise<ScoresReply> => {
   return name === "scores" ? openScores() : openHono();
 });
 
-/** The least of some tries each: other processes interrupt single ones. */
+/** Times each page as the best of three attempts, to exclude preemption by other processes. */
 async function timesOf(pages: number): Promise<number[]> {
   const timesMs: number[] = [];
   for (let i = 0; i < pages; i++) {
@@ -41,9 +41,9 @@ async function timesOf(pages: number): Promise<number[]> {
     let leastMs = Infinity;
     for (let tries = 0; tries < 3; tries++) {
       const request = new Request(server.url + path);
-      const beganMs = performance.now();
-      await (await server.answer(request)).text();
-      leastMs = Math.min(leastMs, performance.now() - beganMs);
+      const startedMs = performance.now();
+      await (await server.handle(request)).text();
+      leastMs = Math.min(leastMs, performance.now() - startedMs);
     }
     timesMs.push(leastMs);
   }

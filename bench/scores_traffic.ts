@@ -1,12 +1,12 @@
 /**
- * What two nodes of `hearsay scores` send each other: at rest, and after one of them was away.
+ * Measures traffic between two `hearsay scores` nodes when idle and after a partition.
  *
  * @module
  */
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { ScoresServer } from "../apps/scores/server.ts";
 import { KvMap } from "../robots/crdt/kv_map.ts";
-import { generationName } from "../robots/crdt/lives.ts";
+import { generationName } from "../robots/crdt/generations.ts";
 import { encodeValue } from "../robots/mesh/values.ts";
 import { sleep } from "../robots/platform/deadline.ts";
 import type { Transport } from "../robots/transport/transport.ts";
@@ -16,17 +16,17 @@ const PLAYERS = 100_000;
 
 const WRITES_PER_SECOND = 50;
 
-/** Of the length before each datagram in a body. */
+/** Size of the length prefix of each datagram in an HTTP body. */
 const LENGTH_BYTES = 2;
 
-/** Two nodes in this process, and what goes between them. */
+/** Two in-process nodes with traffic counters. */
 class Pair {
-  /** In the bodies of requests and of their answers. */
+  /** Total size of request and response bodies. */
   bytes = 0;
-  /** Requests that were made. */
+  /** Number of HTTP requests. */
   exchanges = 0;
-  /** Whether all that is sent gets lost. */
-  isCut = false;
+  /** Whether all messages are dropped. */
+  isPartitioned = false;
   readonly nodes: ScoresServer[] = [];
   readonly #count = (): void => void (this.exchanges += 1);
 
@@ -47,8 +47,8 @@ class Pair {
     await Promise.all(this.nodes.map((node) => node.close()));
   }
 
-  /** Resolves once both have the same players. */
-  async equal(): Promise<void> {
+  /** Resolves once both nodes have the same state. */
+  async waitForConvergence(): Promise<void> {
     for (let [a, b] = ["a", "b"]; a !== b; await sleep(200))
       [a, b] = (await Promise.all(this.nodes.map(stateOf))) as [string, string];
   }
@@ -58,18 +58,18 @@ class Pair {
       self: inner.self,
       start: (handlers) => inner.start(handlers),
       send: async (to, bytes, options) => {
-        if (this.isCut) return;
+        if (this.isPartitioned) return;
         this.bytes += bytes.length + LENGTH_BYTES;
         await inner.send(to, bytes, options);
       },
-      forget: (source) => inner.forget(source),
+      discard: (source) => inner.discard(source),
       close: () => inner.close(),
     };
   }
 }
 
 async function stateOf(node: ScoresServer): Promise<string> {
-  return (await node.answer(new Request(`${node.url}state`))).text();
+  return (await node.handle(new Request(`${node.url}state`))).text();
 }
 
 export async function trafficRows({ quick, progress }: BenchContext): Promise<Row[]> {
@@ -80,47 +80,50 @@ export async function trafficRows({ quick, progress }: BenchContext): Promise<Ro
     if (i % 1000 === 0) await sleep(0);
   }
   progress("two nodes, 100,000 players");
-  await pair.equal();
+  await pair.waitForConvergence();
   await sleep(10_000);
 
-  progress("at rest");
+  progress("idle traffic");
   [pair.bytes, pair.exchanges] = [0, 0];
   await sleep(quick ? 10_000 : 60_000);
-  const each = pair.bytes / pair.exchanges;
+  const bytesPerExchange = pair.bytes / pair.exchanges;
 
-  progress("one is away");
-  pair.isCut = true;
-  // The same writes as the node keeps them.
-  const lacked = new KvMap(generationName({ id: "node1", generation: Date.now() }));
+  progress("catch-up after a partition");
+  pair.isPartitioned = true;
+  // Mirror the writes in the node's storage format to compute their size.
+  const missing = new KvMap(generationName({ id: "node1", generation: Date.now() }));
   const count = WRITES_PER_SECOND * (quick ? 10 : 60);
   for (let i = 0; i < count; i++) {
     const key = `player${(i * 7919) % PLAYERS}`;
     first.mesh.set(key, [i, Date.now()]);
-    lacked.set(`m\0${key}`, encodeValue([i, Date.now()]), Date.now());
+    missing.set(`m\0${key}`, encodeValue([i, Date.now()]), Date.now());
     await sleep(1000 / WRITES_PER_SECOND);
   }
-  pair.isCut = false;
+  pair.isPartitioned = false;
   pair.bytes = 0;
-  await pair.equal();
-  const lackedBytes = [...lacked.keys()].reduce((sum, key) => sum + lacked.entry(key)!.length, 0);
-  const learned = pair.bytes / lackedBytes;
+  await pair.waitForConvergence();
+  const missingBytes = [...missing.keys()].reduce(
+    (sum, key) => sum + missing.entry(key)!.length,
+    0,
+  );
+  const catchUpRatio = pair.bytes / missingBytes;
   await pair.close();
   return [
     {
-      what: "100,000 players at rest: bodies of a request and its answer",
-      ours: `${Math.round(each)} bytes`,
+      label: "100,000 players, idle: request and response bodies",
+      ours: `${Math.round(bytesPerExchange)} bytes`,
       baseline: "",
-      value: each,
+      value: bytesPerExchange,
       unit: "bytes",
-      mark: atMost(200),
+      target: atMost(200),
     },
     {
-      what: `a node was away for ${count} writes: what is sent until it has them`,
+      label: `catch-up traffic after ${count} missed writes`,
       ours: `${(pair.bytes / 1000).toFixed(1)} kB`,
-      baseline: `${(lackedBytes / 1000).toFixed(1)} kB that it lacked`,
-      value: learned,
+      baseline: `${(missingBytes / 1000).toFixed(1)} kB missing`,
+      value: catchUpRatio,
       unit: "x",
-      mark: atMost(1.1),
+      target: atMost(1.1),
     },
   ];
 }

@@ -1,34 +1,34 @@
 /**
- * How fast the deterministic world is: real robots against typed arrays, a million of them, the
- * vectorised model, and small worlds with every checker.
+ * Benchmarks the simulator: event rate against a typed-array baseline, a million robots, the
+ * vectorized model, and swarm testing with all checkers.
  *
  * @module
  */
 import { atLeast, atMost, type BenchContext, type Benchmark, type Row } from "./benchmark.ts";
 import { Peer } from "./peer.ts";
-import { inTurns, ratio } from "./rounds.ts";
+import { interleave, ratio } from "./rounds.ts";
 import type { SimulatorReply, SimulatorRequest } from "./simulator_peer.ts";
-import { median, range } from "./statistics.ts";
+import { median, range } from "../tools/statistics.ts";
 
 const MANY = 100_000;
 
 const MILLION = 1_000_000;
 
 /**
- * A million robots are some gigabytes that live to the end: a heap that holds them, and a young
- * generation so large that what dies young is not copied with them again and again.
+ * A million robots need gigabytes of long-lived heap. A large young generation reduces repeated
+ * copying by the garbage collector.
  */
-const ROOMY = { NODE_OPTIONS: "--max-old-space-size=12000 --max-semi-space-size=64" };
+const LARGE_HEAP_ENV = { NODE_OPTIONS: "--max-old-space-size=12000 --max-semi-space-size=64" };
 
-/** A million robots on a busy machine: longer is no measurement. */
+/** Timeout for simulating a million robots on a busy machine. */
 const MILLION_MS_MAX = 240_000;
 
-/** Processes that run small worlds: the mark is about two cores. */
+/** Number of swarm processes. The target assumes two cores. */
 const SWARMS = 2;
 
 export const simulator: Benchmark = {
   name: "simulator",
-  about: "the simulator: events against typed arrays, a million robots, swarms of small worlds",
+  description: "simulator event rate vs. typed arrays; a million robots; swarm testing",
   run,
 };
 
@@ -43,14 +43,17 @@ async function run({ quick, progress }: BenchContext): Promise<Row[]> {
 
 async function eventRows(quick: boolean, progress: BenchContext["progress"]): Promise<Row[]> {
   progress(`${MANY} robots`);
-  const peer = new Peer("simulator_peer.ts", {}, ROOMY);
+  const peer = new Peer("simulator_peer.ts", {}, LARGE_HEAP_ENV);
   let seed = 0;
-  const rate = (what: "engine" | "ceiling") => async (): Promise<number> => {
-    const { count, elapsedMs } = await ask(peer, { do: what, robots: MANY, seed: ++seed });
+  const rate = (model: "engine" | "ceiling") => async (): Promise<number> => {
+    const { count, elapsedMs } = await sendRequest(peer, { do: model, robots: MANY, seed: ++seed });
     return count / elapsedMs / 1000;
   };
   try {
-    const rates = await inTurns(quick ? 2 : 5, { ours: rate("engine"), ceiling: rate("ceiling") });
+    const rates = await interleave(quick ? 2 : 5, {
+      ours: rate("engine"),
+      ceiling: rate("ceiling"),
+    });
     const row = {
       ours: millions(median(rates.ours)),
       baseline: `${millions(median(rates.ceiling))} typed arrays`,
@@ -58,17 +61,17 @@ async function eventRows(quick: boolean, progress: BenchContext["progress"]): Pr
     return [
       {
         ...row,
-        what: "real robots, 100,000 with 64 words: events",
+        label: "100,000 real robots, 64 words: relative event rate",
         ...ratio(rates.ours, rates.ceiling),
-        mark: atLeast(0.1),
+        target: atLeast(0.1),
       },
       {
         ...row,
-        what: "the same, absolute",
+        label: "100,000 real robots, 64 words: absolute event rate",
         value: median(rates.ours),
         range: range(rates.ours),
         unit: "M/s",
-        mark: atLeast(2),
+        target: atLeast(2),
       },
     ];
   } finally {
@@ -77,30 +80,32 @@ async function eventRows(quick: boolean, progress: BenchContext["progress"]): Pr
 }
 
 async function vectorRows(quick: boolean, progress: BenchContext["progress"]): Promise<Row[]> {
-  progress("the vectorised model");
-  const peer = new Peer("simulator_peer.ts", {}, ROOMY);
+  progress("vectorized model");
+  const peer = new Peer("simulator_peer.ts", {}, LARGE_HEAP_ENV);
   const losses = [
-    { name: "no loss", loss: 0, lossOf: "messages", mark: atMost(1) },
+    { name: "no loss", loss: 0, lossOf: "messages", target: atMost(1) },
     { name: "30 % of updates lost", loss: 0.3, lossOf: "updates" },
     { name: "30 % of all messages lost", loss: 0.3, lossOf: "messages" },
   ] as const;
   try {
     const rows: Row[] = [];
-    for (const { name, loss, lossOf, ...mark } of losses) {
+    for (const { name, loss, lossOf, ...target } of losses) {
       const replies: SimulatorReply[] = [];
       for (let seed = 0; seed < (quick ? 2 : 6); seed++) {
-        replies.push(await ask(peer, { do: "vector", robots: MILLION, loss, lossOf, seed }));
+        replies.push(
+          await sendRequest(peer, { do: "vector", robots: MILLION, loss, lossOf, seed }),
+        );
       }
-      // The first one warms up.
+      // Discard the warm-up run.
       const seconds = replies.slice(1).map(({ elapsedMs }) => elapsedMs / 1000);
       rows.push({
-        what: `vectorised model, a million robots, 64 words, ${name}`,
+        label: `vectorized model, a million robots, 64 words, ${name}`,
         ours: `${median(replies.map(({ count }) => count))} rounds`,
         baseline: "",
         value: median(seconds),
         range: range(seconds),
         unit: "s",
-        ...mark,
+        ...target,
       });
     }
     return rows;
@@ -110,26 +115,28 @@ async function vectorRows(quick: boolean, progress: BenchContext["progress"]): P
 }
 
 async function swarmRows(quick: boolean, progress: BenchContext["progress"]): Promise<Row[]> {
-  progress("swarms of small worlds");
+  progress("swarm testing");
   const peers = Array.from({ length: SWARMS }, () => new Peer("simulator_peer.ts", {}));
   const swarms = (forMs: number): Promise<SimulatorReply[]> =>
-    Promise.all(peers.map((peer, i) => ask(peer, { do: "swarm", seed: 1 + i * 1e6, forMs })));
+    Promise.all(
+      peers.map((peer, i) => sendRequest(peer, { do: "swarm", seed: 1 + i * 1e6, forMs })),
+    );
   try {
     await swarms(quick ? 500 : 2000);
     const replies = await swarms(quick ? 2000 : 10_000);
     const violated = replies.find((reply) => reply.violated !== undefined)?.violated;
     if (violated !== undefined) {
-      throw new Error(`a checker objected: see hearsay sim --swarm --seed ${violated}`);
+      throw new Error(`invariant violated; reproduce with hearsay sim --swarm --seed ${violated}`);
     }
     const perMinute = replies.map(({ count, elapsedMs }) => (60_000 * count) / elapsedMs);
     return [
       {
-        what: "10 robots, 64 words, drawn faults, every checker, two processes",
-        ours: `${Math.round(perMinute[0]!)} a minute in one`,
+        label: "10 robots, 64 words, random faults, all checkers, two processes",
+        ours: `${Math.round(perMinute[0]!)}/min per process`,
         baseline: "",
         value: perMinute.reduce((sum, each) => sum + each, 0),
         unit: "seeds/min",
-        mark: atLeast(60_000),
+        target: atLeast(60_000),
       },
     ];
   } finally {
@@ -139,10 +146,10 @@ async function swarmRows(quick: boolean, progress: BenchContext["progress"]): Pr
 
 async function millionRows(progress: BenchContext["progress"]): Promise<Row[]> {
   progress("a million robots");
-  const measure = async (what: "engine" | "ceiling"): Promise<SimulatorReply> => {
-    const peer = new Peer("simulator_peer.ts", {}, ROOMY);
+  const measure = async (model: "engine" | "ceiling"): Promise<SimulatorReply> => {
+    const peer = new Peer("simulator_peer.ts", {}, LARGE_HEAP_ENV);
     try {
-      return await ask(peer, { do: what, robots: MILLION, seed: 1 }, MILLION_MS_MAX);
+      return await sendRequest(peer, { do: model, robots: MILLION, seed: 1 }, MILLION_MS_MAX);
     } finally {
       await peer.end();
     }
@@ -151,26 +158,30 @@ async function millionRows(progress: BenchContext["progress"]): Promise<Row[]> {
   const ceiling = await measure("ceiling");
   return [
     {
-      what: "a million real robots, until all know 64 words",
+      label: "a million real robots, 64 words: time to converge",
       ours: eventsOf(ours),
       baseline: `${(ceiling.elapsedMs / 1000).toFixed(1)} s typed arrays, ${eventsOf(ceiling)}`,
       value: ours.elapsedMs / 1000,
       unit: "s",
-      mark: atMost(60),
+      target: atMost(60),
     },
     {
-      what: "their memory at its peak",
-      ours: `${Math.round((ours.peakMb * 1024 * 1024) / MILLION)} bytes a robot`,
+      label: "a million real robots: peak memory",
+      ours: `${Math.round((ours.peakMb * 1024 * 1024) / MILLION)} bytes per robot`,
       baseline: `${(ceiling.peakMb / 1024).toFixed(2)} GB typed arrays`,
       value: ours.peakMb / 1024,
       unit: "GB",
-      mark: atMost(8),
+      target: atMost(8),
     },
   ];
 }
 
-function ask(peer: Peer, request: SimulatorRequest, patienceMs?: number): Promise<SimulatorReply> {
-  return peer.ask<SimulatorReply>(request, patienceMs);
+function sendRequest(
+  peer: Peer,
+  request: SimulatorRequest,
+  timeoutMs?: number,
+): Promise<SimulatorReply> {
+  return peer.request<SimulatorReply>(request, timeoutMs);
 }
 
 function eventsOf({ count }: SimulatorReply): string {

@@ -1,14 +1,14 @@
 /**
- * The upper limit for simulators: asynchronous gossip on typed arrays and nothing else. It has
- * ticks, summaries, updates, loss, latencies with jitter and an exact timing wheel like the
- * simulator, but no objects, no engine, no faults except loss, no traces, and words that are bits.
+ * Upper bound on simulator speed: asynchronous gossip implemented directly on typed arrays. Like
+ * the simulator, it has ticks, summaries, updates, loss, jittered latency and an exact timing
+ * wheel. It has no objects, engine, traces or other faults, and represents each word as one bit.
  *
  * @module
  */
 
 export interface CeilingSettings {
   readonly robots: number;
-  /** Up to 64. */
+  /** Number of words, at most 64. */
   readonly words: number;
   readonly loss: number;
   readonly gossipUs: number;
@@ -18,19 +18,24 @@ export interface CeilingSettings {
 }
 
 export interface CeilingOutcome {
-  /** Ticks and deliveries. */
+  /** Number of ticks and deliveries. */
   readonly events: number;
   readonly virtualMs: number;
 }
 
-/** Slots of the wheel, one for each microsecond; every event is due within one turn: 131 ms. */
+/**
+ * Timing wheel size, at one slot per microsecond. Every event is due within one rotation (131 ms).
+ */
 const SLOTS = 1 << 17;
 const NONE = -1;
 
-/** Events as slots of arrays: kinds, robots, and the two halves of summaries and updates. */
+/**
+ * Event kinds. Events are stored in parallel arrays, with summaries and updates split into 32-bit
+ * halves.
+ */
 const TICK = 0;
 const SUMMARY = 1;
-const ANSWER = 2;
+const REPLY = 2;
 const LAST = 3;
 
 /** Runs push-pull until every robot knows every word. */
@@ -60,7 +65,7 @@ export class Ceiling {
   constructor(settings: CeilingSettings) {
     const { robots, words, loss, gossipUs, seed } = settings;
     this.#settings = settings;
-    // A tick and, at most, the messages of one exchange that are under way, each.
+    // Reserve one tick and the three messages of one exchange per robot.
     const capacity = 4 * robots;
     this.#next = new Int32Array(capacity);
     this.#kinds = new Uint8Array(capacity);
@@ -77,9 +82,9 @@ export class Ceiling {
     this.#lossBelow = loss * 2 ** 32;
     this.#state = seed | 1;
     for (let slot = capacity - 1; slot >= 0; slot--) this.#release(slot);
-    for (let word = 0; word < words; word++) this.#know(word % robots, word);
+    for (let word = 0; word < words; word++) this.#addWord(word % robots, word);
     for (let robot = 0; robot < robots; robot++) {
-      const slot = this.#take();
+      const slot = this.#allocate();
       this.#kinds[slot] = TICK;
       this.#to[slot] = robot;
       this.#schedule(slot, this.#below(gossipUs));
@@ -89,13 +94,13 @@ export class Ceiling {
   run(): CeilingOutcome {
     const { robots } = this.#settings;
     while (this.#complete < robots) {
-      const place = this.#nowUs & (SLOTS - 1);
-      const slot = this.#heads[place]!;
+      const bucket = this.#nowUs & (SLOTS - 1);
+      const slot = this.#heads[bucket]!;
       if (slot < 0) {
         this.#nowUs += 1;
         continue;
       }
-      this.#heads[place] = this.#next[slot]!;
+      this.#heads[bucket] = this.#next[slot]!;
       this.#events += 1;
       this.#perform(slot);
     }
@@ -112,7 +117,7 @@ export class Ceiling {
     if (this.#kinds[slot] !== SUMMARY) {
       this.#merge(robot, this.#updateLow[slot]!, this.#updateHigh[slot]!);
     }
-    if (this.#kinds[slot] !== LAST) this.#answer(slot, robot);
+    if (this.#kinds[slot] !== LAST) this.#reply(slot, robot);
     this.#release(slot);
   }
 
@@ -121,21 +126,22 @@ export class Ceiling {
     this.#send(SUMMARY, robot, other < robot ? other : other + 1, 0, 0);
   }
 
-  #answer(slot: number, robot: number): void {
-    const theirLow = this.#summaryLow[slot]!;
-    const theirHigh = this.#summaryHigh[slot]!;
+  #reply(slot: number, robot: number): void {
+    const remoteLow = this.#summaryLow[slot]!;
+    const remoteHigh = this.#summaryHigh[slot]!;
     const low = this.#low[robot]!;
     const high = this.#high[robot]!;
-    const updateLow = low & ~theirLow;
-    const updateHigh = high & ~theirHigh;
-    const asks = this.#kinds[slot] === SUMMARY && ((theirLow & ~low) | (theirHigh & ~high)) !== 0;
-    if ((updateLow | updateHigh) === 0 && !asks) return;
-    this.#send(asks ? ANSWER : LAST, robot, this.#from[slot]!, updateLow, updateHigh);
+    const updateLow = low & ~remoteLow;
+    const updateHigh = high & ~remoteHigh;
+    const wantsUpdate =
+      this.#kinds[slot] === SUMMARY && ((remoteLow & ~low) | (remoteHigh & ~high)) !== 0;
+    if ((updateLow | updateHigh) === 0 && !wantsUpdate) return;
+    this.#send(wantsUpdate ? REPLY : LAST, robot, this.#from[slot]!, updateLow, updateHigh);
   }
 
   #send(kind: number, from: number, to: number, updateLow: number, updateHigh: number): void {
     if (this.#draw() < this.#lossBelow) return;
-    const slot = this.#take();
+    const slot = this.#allocate();
     this.#kinds[slot] = kind;
     this.#from[slot] = from;
     this.#to[slot] = to;
@@ -156,19 +162,19 @@ export class Ceiling {
     if (nowLow === this.#allLow && nowHigh === this.#allHigh) this.#complete += 1;
   }
 
-  #know(robot: number, word: number): void {
+  #addWord(robot: number, word: number): void {
     this.#merge(robot, word < 32 ? 1 << word : 0, word < 32 ? 0 : 1 << (word - 32));
   }
 
   #schedule(slot: number, inUs: number): void {
-    const place = (this.#nowUs + inUs) & (SLOTS - 1);
+    const bucket = (this.#nowUs + inUs) & (SLOTS - 1);
     this.#next[slot] = NONE;
-    if (this.#heads[place]! < 0) this.#heads[place] = slot;
-    else this.#next[this.#tails[place]!] = slot;
-    this.#tails[place] = slot;
+    if (this.#heads[bucket]! < 0) this.#heads[bucket] = slot;
+    else this.#next[this.#tails[bucket]!] = slot;
+    this.#tails[bucket] = slot;
   }
 
-  #take(): number {
+  #allocate(): number {
     const slot = this.#free;
     this.#free = this.#next[slot]!;
     return slot;

@@ -1,6 +1,6 @@
 /**
- * Simulates on request, in a process of its own: worlds of a million robots need a large heap, and
- * what one run leaves behind must not slow the next benchmark.
+ * Child process that runs simulations on request. A million robots need a large heap, and their
+ * garbage must not slow down the next benchmark.
  *
  * @module
  */
@@ -14,7 +14,7 @@ import { serve } from "./peer.ts";
 import { Ceiling } from "./simulator_ceiling.ts";
 
 export type SimulatorRequest =
-  /** Real robots, or typed arrays, until all know every word. */
+  /** Runs the real engine or the typed-array baseline until convergence. */
   | { readonly do: "engine" | "ceiling"; readonly robots: number; readonly seed: number }
   | {
       readonly do: "vector";
@@ -23,20 +23,20 @@ export type SimulatorRequest =
       readonly lossOf: LossOf;
       readonly seed: number;
     }
-  /** Small worlds with drawn faults and all checkers, from this seed on, for so long. */
+  /** Runs small simulations with random faults and all checkers for `forMs`, starting at `seed`. */
   | { readonly do: "swarm"; readonly seed: number; readonly forMs: number };
 
 export interface SimulatorReply {
   /** Events, rounds or seeds, depending on the request. */
   readonly count: number;
   readonly elapsedMs: number;
-  /** The most memory that the process has had so far, megabytes. */
+  /** Peak RSS so far, in megabytes. */
   readonly peakMb: number;
   /** The first seed with a violation. */
   readonly violated: number | undefined;
 }
 
-/** The robots of the marks: 64 words, one message in ten lost, latencies of 1 to 10 ms. */
+/** Scenario that the targets assume: 64 words, 10% loss and 1 to 10 ms latency. */
 const SCENARIO: Scenario = {
   ...DEFAULT_SCENARIO,
   words: 64,
@@ -48,9 +48,9 @@ const SCENARIO: Scenario = {
 const SWARM: Scenario = { ...DEFAULT_SCENARIO, robots: 10, words: 64 };
 
 serve((request: SimulatorRequest): SimulatorReply => {
-  const beganMs = performance.now();
+  const startedMs = performance.now();
   const { count, violated } = perform(request);
-  const elapsedMs = performance.now() - beganMs;
+  const elapsedMs = performance.now() - startedMs;
   return { count, elapsedMs, violated, peakMb: process.resourceUsage().maxRSS / 1024 };
 });
 
@@ -60,7 +60,7 @@ function perform(request: SimulatorRequest): Pick<SimulatorReply, "count" | "vio
     case "engine": {
       const scenario = { ...SCENARIO, robots: request.robots, seed };
       const { events, rounds } = simulate(scenario, { checked: false, untilConverged: true });
-      if (rounds === undefined) throw new Error("robots did not agree");
+      if (rounds === undefined) throw new Error("robots did not converge");
       return { count: events, violated: undefined };
     }
     case "ceiling":

@@ -1,6 +1,6 @@
 /**
- * How long a robot process takes from its birth until it reads its inbox, and what it weighs,
- * against the same program as plain JavaScript without anything cached.
+ * Benchmarks a robot's startup time (spawn to first inbox read) and memory against the same program
+ * as plain JavaScript with no compile cache.
  *
  * @module
  */
@@ -11,28 +11,28 @@ import { sleep } from "../robots/platform/deadline.ts";
 import { atMost, type BenchContext, type Benchmark, type Row } from "./benchmark.ts";
 import { writePlainJavascript } from "./plain_javascript.ts";
 import { pssMb } from "./proc.ts";
-import { type Program, RobotCrowd } from "./robot_crowd.ts";
-import { inTurns, ratio } from "./rounds.ts";
-import { mean, median } from "./statistics.ts";
+import { type Program, RobotPool } from "./robot_pool.ts";
+import { interleave, ratio } from "./rounds.ts";
+import { mean, median } from "../tools/statistics.ts";
 
 const ROOT = join(import.meta.dirname, "..");
 
-/** As in an ordinary run. */
+/** Number of robots in a typical run. */
 const FEW = 12;
 
 const MANY = 100;
 
-/** As a host starts them. */
-const AT_ONCE = 4;
+/** Number of concurrent starts, matching the host. */
+const START_CONCURRENCY = 4;
 
 const MANY_GB_MAX = 4;
 
-/** How long they gossip before their memory is measured. */
+/** How long robots gossip before their memory is measured. */
 const SETTLE_MS = 3000;
 
 export const start: Benchmark = {
   name: "start",
-  about: "start time and memory of robot processes, against plain JavaScript",
+  description: "robot startup time and memory vs. plain JavaScript",
   run,
 };
 
@@ -48,46 +48,46 @@ async function run({ redisUrl, quick, progress }: BenchContext): Promise<Row[]> 
     },
     plain: { args: [plain.path], env: {} },
   } satisfies Record<string, Program>;
-  const crowd = new RobotCrowd(redisUrl, "bench-start");
+  const pool = new RobotPool(redisUrl, "bench-start");
   try {
-    await crowd.prepare(MANY);
+    await pool.prepare(MANY);
     progress("one robot at a time");
     // Node stores its compile cache only when a process exits normally.
     for (const program of Object.values(programs)) {
-      await crowd.start(program, 0);
-      await crowd.dismiss();
+      await pool.start(program, 0);
+      await pool.stopAll();
     }
     const oneStart = (program: Program) => async (): Promise<number> => {
-      const readyMs = await crowd.start(program, 0);
-      await crowd.clear();
+      const readyMs = await pool.start(program, 0);
+      await pool.clear();
       return readyMs;
     };
-    const ms = await inTurns(quick ? 3 : 11, {
+    const ms = await interleave(quick ? 3 : 11, {
       ours: oneStart(programs.ours),
       plain: oneStart(programs.plain),
       source: oneStart(programs.source),
     });
     progress(`${FEW} robots`);
     const mb = {
-      ours: await weigh(crowd, programs.ours, FEW),
-      plain: await weigh(crowd, programs.plain, FEW),
+      ours: await measureMemory(pool, programs.ours, FEW),
+      plain: await measureMemory(pool, programs.plain, FEW),
     };
     const rows: Row[] = [
       {
-        what: "start until it reads its inbox",
+        label: "spawn to first inbox read",
         ours: inMs(ms.ours),
         baseline: `${inMs(ms.plain)} plain JavaScript`,
         ...ratio(ms.ours, ms.plain),
-        mark: atMost(0.7),
+        target: atMost(0.7),
       },
       {
-        what: "the same from TypeScript, without the bundle",
+        label: "spawn to first inbox read, unbundled TypeScript",
         ours: inMs(ms.source),
         baseline: `${inMs(ms.plain)} plain JavaScript`,
         ...ratio(ms.source, ms.plain),
       },
       {
-        what: `PSS of each of ${FEW} robots, mean`,
+        label: `mean PSS of ${FEW} robots`,
         ours: `${mb.ours.toFixed(1)} MB`,
         baseline: `${mb.plain.toFixed(1)} MB plain JavaScript`,
         value: mb.ours / mb.plain,
@@ -95,38 +95,38 @@ async function run({ redisUrl, quick, progress }: BenchContext): Promise<Row[]> 
     ];
     if (quick) return rows;
     progress(`${MANY} robots`);
-    const manyMb = await weigh(crowd, programs.ours, MANY);
+    const manyMb = await measureMemory(pool, programs.ours, MANY);
     return [
       ...rows,
       {
-        what: `PSS of ${MANY} robots that gossip`,
+        label: `PSS of ${MANY} gossiping robots`,
         ours: `${manyMb.toFixed(1)} MB each`,
         baseline: "",
         value: (manyMb * MANY) / 1024,
         unit: "GB",
-        mark: atMost(MANY_GB_MAX),
+        target: atMost(MANY_GB_MAX),
       },
     ];
   } finally {
-    await crowd.end();
+    await pool.end();
     plain.remove();
   }
 }
 
-/** Starts `count` robots and lets them gossip; returns the mean of what each weighs, megabytes. */
-async function weigh(crowd: RobotCrowd, program: Program, count: number): Promise<number> {
+/** Starts `count` robots, lets them gossip, and returns their mean PSS in megabytes. */
+async function measureMemory(pool: RobotPool, program: Program, count: number): Promise<number> {
   let next = 0;
   const startSome = async (): Promise<void> => {
     while (next < count) {
       next += 1;
-      await crowd.start(program, next - 1);
+      await pool.start(program, next - 1);
     }
   };
-  await Promise.all(Array.from({ length: AT_ONCE }, startSome));
+  await Promise.all(Array.from({ length: START_CONCURRENCY }, startSome));
   await sleep(SETTLE_MS);
-  const weights = crowd.pids.map(pssMb);
-  await crowd.clear();
-  return mean(weights);
+  const sizesMb = pool.pids.map(pssMb);
+  await pool.clear();
+  return mean(sizesMb);
 }
 
 function inMs(samples: readonly number[]): string {

@@ -1,17 +1,16 @@
 /**
- * A process that does nothing but take ticks and note when they came: from its host, or from a timer
- * of its own.
+ * Child process that records the arrival times of ticks from its host or from a local timer.
  *
  * @module
  */
-import type { ChildOrder } from "../robots/process/host_protocol.ts";
+import type { ChildCommand } from "../robots/process/host_protocol.ts";
 
-/** `begin` discards earlier ticks; `end` returns those since then. */
+/** `begin` clears the recorded ticks; `end` returns the ticks recorded since `begin`. */
 export type TickRequest =
   | { readonly do: "begin"; readonly timerMs?: number }
   | { readonly do: "end" };
 
-/** When ticks came, milliseconds of this process's own clock. */
+/** Tick arrival times in milliseconds, on the child's clock. */
 export interface TickReply {
   readonly ticksMs: number[];
 }
@@ -20,8 +19,8 @@ let ticksMs: number[] = [];
 let timer: NodeJS.Timeout | undefined;
 
 process.on("disconnect", () => process.exit(0));
-process.on("message", (message: ChildOrder | TickRequest) => {
-  if ("order" in message) {
+process.on("message", (message: ChildCommand | TickRequest) => {
+  if ("command" in message) {
     ticksMs.push(performance.now());
     return;
   }

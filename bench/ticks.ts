@@ -1,7 +1,7 @@
 /**
- * Ticks at 10 Hz as robots see them, through the real path: BullMQ's scheduler, the host's worker, the
- * relay, and a message to a process of each robot. The processes do nothing else, so that the CPU is
- * that of ticking alone. The baseline is a timer in each process. Besides, the CPU of a whole run.
+ * Benchmarks 10 Hz ticks along the real path: BullMQ scheduler, host worker, relay and IPC. The
+ * child processes only record ticks, which isolates the CPU cost of tick delivery. The baseline is
+ * a local timer in each process. Also reports the CPU usage of a full run.
  *
  * @module
  */
@@ -12,9 +12,9 @@ import { sleep } from "../robots/platform/deadline.ts";
 import { atMost, type BenchContext, type Benchmark, type Row } from "./benchmark.ts";
 import { Peer } from "./peer.ts";
 import { CpuMeter } from "./proc.ts";
-import { mean, median, quantile, standardDeviation } from "./statistics.ts";
+import { mean, median, quantile, standardDeviation } from "../tools/statistics.ts";
 import type { TickReply, TickRequest } from "./tick_listener.ts";
-import { wholeRun } from "./whole_run.ts";
+import { fullRunRows } from "./full_run.ts";
 
 const PERIOD_MS = 100;
 
@@ -22,12 +22,12 @@ const ROBOTS = [1, 20, 100];
 
 const MANY = 100;
 
-/** BullMQ's first ticks come while it still connects. */
+/** Warm-up period, because the first ticks arrive while BullMQ is still connecting. */
 const SETTLE_MS = 1000;
 
 export const ticks: Benchmark = {
   name: "ticks",
-  about: "rate, regularity and CPU of ticks for 1, 20 and 100 robots, against timers",
+  description: "tick rate, jitter and CPU for 1, 20 and 100 robots vs. local timers",
   run,
 };
 
@@ -38,9 +38,9 @@ async function run(context: BenchContext): Promise<Row[]> {
     progress(`${robots} robots`);
     const peers = Array.from({ length: robots }, () => new Peer("tick_listener.ts", {}));
     try {
-      await askAll(peers, { do: "end" });
-      const ours: TickFigures[] = [];
-      const timers: TickFigures[] = [];
+      await requestAll(peers, { do: "end" });
+      const ours: TickStats[] = [];
+      const timers: TickStats[] = [];
       for (let round = 0; round < (quick ? 1 : 3); round++) {
         ours.push(await bullmqTicks(peers, context));
         timers.push(await timerTicks(peers, context));
@@ -50,18 +50,18 @@ async function run(context: BenchContext): Promise<Row[]> {
       await Promise.all(peers.map((peer) => peer.end()));
     }
   }
-  if (!quick) rows.push(...(await wholeRun(MANY, context)));
+  if (!quick) rows.push(...(await fullRunRows(MANY, context)));
   return rows;
 }
 
-async function bullmqTicks(peers: readonly Peer[], context: BenchContext): Promise<TickFigures> {
+async function bullmqTicks(peers: readonly Peer[], context: BenchContext): Promise<TickStats> {
   const { redisUrl, redisPid } = context;
   const pending = new Set<Peer>();
-  // Like the host: a robot that has not handled the last tick gets no other.
+  // Like the host, skip a robot whose previous tick is still pending.
   const relay = new TickRelay<Peer>((peer) => {
     if (pending.has(peer)) return;
     pending.add(peer);
-    peer.tell({ order: "tick" }, () => pending.delete(peer));
+    peer.send({ command: "tick" }, () => pending.delete(peer));
   });
   const source = new Ticks({
     prefix: "{hearsay:bench-ticks}",
@@ -81,70 +81,66 @@ async function bullmqTicks(peers: readonly Peer[], context: BenchContext): Promi
   }
 }
 
-function timerTicks(peers: readonly Peer[], { quick }: BenchContext): Promise<TickFigures> {
+function timerTicks(peers: readonly Peer[], { quick }: BenchContext): Promise<TickStats> {
   return listen(peers, { timerMs: PERIOD_MS }, [], quick);
 }
 
 /**
- * Lets the peers record their ticks for a while; the CPU of the processes `others` counts as well.
+ * Records ticks for a few seconds and measures the CPU usage of the peers and the PIDs in `others`.
  */
 async function listen(
   peers: readonly Peer[],
   source: { timerMs?: number },
   others: readonly number[],
   quick: boolean,
-): Promise<TickFigures> {
+): Promise<TickStats> {
   const pids = [...peers.map(({ pid }) => pid), ...others];
-  await askAll(peers, { do: "begin", ...source });
+  await requestAll(peers, { do: "begin", ...source });
   const meter = new CpuMeter(pids);
   await sleep(quick ? 2000 : 4000);
   const cpuPercent = meter.percent();
-  const replies = await askAll(peers, { do: "end" });
-  return tickFigures(
+  const replies = await requestAll(peers, { do: "end" });
+  return tickStats(
     replies.map(({ ticksMs }) => ticksMs),
     PERIOD_MS,
     cpuPercent,
   );
 }
 
-function askAll(peers: readonly Peer[], request: TickRequest): Promise<TickReply[]> {
-  return Promise.all(peers.map((peer) => peer.ask<TickReply>(request)));
+function requestAll(peers: readonly Peer[], request: TickRequest): Promise<TickReply[]> {
+  return Promise.all(peers.map((peer) => peer.request<TickReply>(request)));
 }
 
-function rowsOf(
-  robots: number,
-  ours: readonly TickFigures[],
-  timers: readonly TickFigures[],
-): Row[] {
-  const who = robots === 1 ? "1 robot" : `${robots} robots`;
-  const row = (what: string, figure: keyof TickFigures): Omit<Row, "value"> => ({
-    what: `${who}: ${what}`,
-    ours: percent(middle(ours, figure)),
-    baseline: `${percent(middle(timers, figure))} timer`,
+function rowsOf(robots: number, ours: readonly TickStats[], timers: readonly TickStats[]): Row[] {
+  const prefix = robots === 1 ? "1 robot" : `${robots} robots`;
+  const row = (label: string, metric: keyof TickStats): Omit<Row, "value"> => ({
+    label: `${prefix}: ${label}`,
+    ours: percent(medianOf(ours, metric)),
+    baseline: `${percent(medianOf(timers, metric))} timer`,
     unit: "%",
   });
   return [
     {
-      ...row("ticks that came; value: off by", "ratePercent"),
-      value: Math.abs(middle(ours, "ratePercent") - 100),
-      mark: atMost(1),
+      ...row("ticks delivered (value: deviation)", "ratePercent"),
+      value: Math.abs(medianOf(ours, "ratePercent") - 100),
+      target: atMost(1),
     },
     {
-      ...row("sd of the interval", "sdPercent"),
-      value: middle(ours, "sdPercent"),
-      mark: atMost(10),
+      ...row("interval standard deviation", "sdPercent"),
+      value: medianOf(ours, "sdPercent"),
+      target: atMost(10),
     },
     {
-      what: `${who}: p99 of the interval, periods`,
-      ours: middle(ours, "p99Periods").toFixed(2),
-      baseline: `${middle(timers, "p99Periods").toFixed(2)} timer`,
-      value: middle(ours, "p99Periods"),
-      mark: atMost(1.5),
+      label: `${prefix}: interval p99, in periods`,
+      ours: medianOf(ours, "p99Periods").toFixed(2),
+      baseline: `${medianOf(timers, "p99Periods").toFixed(2)} timer`,
+      value: medianOf(ours, "p99Periods"),
+      target: atMost(1.5),
     },
     {
-      ...row("CPU of ticking, of one core", "cpuPercent"),
-      value: middle(ours, "cpuPercent"),
-      ...(robots === MANY && { mark: atMost(50) }),
+      ...row("tick CPU, % of one core", "cpuPercent"),
+      value: medianOf(ours, "cpuPercent"),
+      ...(robots === MANY && { target: atMost(50) }),
     },
   ];
 }
@@ -153,27 +149,27 @@ function percent(value: number): string {
   return `${value.toFixed(1)} %`;
 }
 
-function middle(rounds: readonly TickFigures[], figure: keyof TickFigures): number {
-  return median(rounds.map((round) => round[figure]));
+function medianOf(rounds: readonly TickStats[], metric: keyof TickStats): number {
+  return median(rounds.map((round) => round[metric]));
 }
 
-interface TickFigures {
-  /** Ticks that came, of those that were due, percent. */
+interface TickStats {
+  /** Percentage of scheduled ticks that were delivered. */
   readonly ratePercent: number;
-  /** Spread of the intervals, percent of the period. */
+  /** Standard deviation of the intervals, as a percentage of the period. */
   readonly sdPercent: number;
-  /** The interval that 99 of 100 do not exceed, periods. */
+  /** 99th percentile of the intervals, in periods. */
   readonly p99Periods: number;
-  /** CPU of everything that took part, percent of one core. */
+  /** CPU usage of all processes involved, as a percentage of one core. */
   readonly cpuPercent: number;
 }
 
-/** The figures of robots that each saw ticks at these times, milliseconds. */
-function tickFigures(
+/** Computes statistics from each robot's tick arrival times in milliseconds. */
+function tickStats(
   robots: readonly (readonly number[])[],
   periodMs: number,
   cpuPercent: number,
-): TickFigures {
+): TickStats {
   const intervals = robots.flatMap((times) => times.slice(1).map((atMs, i) => atMs - times[i]!));
   return {
     ratePercent: (100 * periodMs) / mean(intervals),

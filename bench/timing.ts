@@ -1,18 +1,21 @@
 /**
- * Rates of what this process does itself.
+ * Timing helpers for in-process benchmarks.
  *
  * @module
  */
-import { median } from "./statistics.ts";
+import { median } from "../tools/statistics.ts";
 
-/** How often something happens in a second of `clockMs`, when `act` lets it happen `count` times. */
+/**
+ * Runs `action`, which performs `count` operations, and returns operations per second as measured
+ * by `clockMs`.
+ */
 export async function perSecond(
   count: number,
   clockMs: () => number,
-  act: () => void | Promise<void>,
+  action: () => void | Promise<void>,
 ): Promise<number> {
   const startMs = clockMs();
-  await act();
+  await action();
   return (1000 * count) / (clockMs() - startMs);
 }
 

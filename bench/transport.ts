@@ -1,18 +1,18 @@
 /**
- * Messages a second through our transport, envelope and idle fault layer included, against ioredis
- * alone with 64-byte entries.
+ * Benchmarks Redis transport throughput, including the envelope and an idle fault layer, against
+ * bare ioredis with 64-byte entries.
  *
  * @module
  */
 import { atLeast, type BenchContext, type Benchmark, type Row } from "./benchmark.ts";
 import { PAYLOAD_BYTES } from "./payload.ts";
 import { Peer } from "./peer.ts";
-import { inTurns, ratio } from "./rounds.ts";
-import { median } from "./statistics.ts";
+import { interleave, ratio } from "./rounds.ts";
+import { median } from "../tools/statistics.ts";
 import type { ContenderName } from "./transport_contender.ts";
 import type { TransportPeerSettings, TransportReply, TransportRequest } from "./transport_peer.ts";
 
-/** A round takes about half a second. */
+/** Messages per round (about 500 ms). */
 const MESSAGES: Readonly<Record<ContenderName, number>> = {
   unpacked: 60_000,
   packed: 300_000,
@@ -21,7 +21,7 @@ const MESSAGES: Readonly<Record<ContenderName, number>> = {
 
 export const transport: Benchmark = {
   name: "transport",
-  about: "messages/s through Redis Streams, unpacked and packed, against bare ioredis",
+  description: "Redis Streams throughput, unpacked and packed, vs. bare ioredis",
   run,
 };
 
@@ -33,20 +33,20 @@ async function run({ redisUrl, quick, progress }: BenchContext): Promise<Row[]> 
   };
   try {
     progress("messages from one process to another");
-    const rates = await inTurns(quick ? 2 : 9, {
+    const rates = await interleave(quick ? 2 : 9, {
       unpacked: () => streams.unpacked.rate(MESSAGES.unpacked / (quick ? 4 : 1)),
       bare: () => streams.bare.rate(MESSAGES.bare / (quick ? 4 : 1)),
       packed: () => streams.packed.rate(MESSAGES.packed / (quick ? 4 : 1)),
     });
-    const row = (what: string, name: "unpacked" | "packed", mark: number): Row => ({
-      what: `${what}, ${PAYLOAD_BYTES} bytes each`,
+    const row = (label: string, name: "unpacked" | "packed", target: number): Row => ({
+      label: `${label}, ${PAYLOAD_BYTES} bytes each`,
       ours: perSecond(median(rates[name])),
       baseline: `${perSecond(median(rates.bare))} bare ioredis`,
       ...ratio(rates[name], rates.bare),
-      mark: atLeast(mark),
+      target: atLeast(target),
     });
     return [
-      row("one message an entry", "unpacked", 0.85),
+      row("one message per entry", "unpacked", 0.85),
       row("messages packed into entries", "packed", 5),
     ];
   } finally {
@@ -54,7 +54,7 @@ async function run({ redisUrl, quick, progress }: BenchContext): Promise<Row[]> 
   }
 }
 
-/** A sender and a receiver in processes of their own. */
+/** A sender and a receiver in separate processes. */
 class Stream {
   readonly #sender: Peer;
   readonly #receiver: Peer;
@@ -65,12 +65,12 @@ class Stream {
     this.#receiver = new Peer("transport_peer.ts", { ...settings, end: "receiver" });
   }
 
-  /** Messages a second from the first send to the last arrival. */
+  /** Returns messages per second, measured from the first send to the last arrival. */
   async rate(count: number): Promise<number> {
-    await this.#ask(this.#receiver, { do: "listen", count });
+    await this.#sendRequest(this.#receiver, { do: "listen", count });
     const [sent, arrived] = await Promise.all([
-      this.#ask(this.#sender, { do: "send", count }),
-      this.#ask(this.#receiver, { do: "wait" }),
+      this.#sendRequest(this.#sender, { do: "send", count }),
+      this.#sendRequest(this.#receiver, { do: "wait" }),
     ]);
     return (count * 1000) / (arrived.atMs - sent.atMs);
   }
@@ -79,8 +79,8 @@ class Stream {
     await Promise.all([this.#sender.end(), this.#receiver.end()]);
   }
 
-  #ask(peer: Peer, request: TransportRequest): Promise<TransportReply> {
-    return peer.ask<TransportReply>(request);
+  #sendRequest(peer: Peer, request: TransportRequest): Promise<TransportReply> {
+    return peer.request<TransportReply>(request);
   }
 }
 

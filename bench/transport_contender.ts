@@ -1,5 +1,5 @@
 /**
- * The two ends of a one-way stream of messages, ours and the baseline's, with the same sender loop.
+ * Senders and receivers for the transport benchmark. All contenders share the same send loop.
  *
  * @module
  */
@@ -10,19 +10,19 @@ import { decodeMessage, encodeMessage } from "../robots/runtime/envelope.ts";
 import { openTransport } from "./bench_transport.ts";
 import { bytesCodec, PAYLOAD_BYTES, payloadMessage, RECEIVER, SENDER } from "./payload.ts";
 
-/** `packed` and `unpacked` are ours; `bare` is ioredis alone with its own batching. */
+/** `packed` and `unpacked` use our transport; `bare` uses ioredis with auto-pipelining. */
 export type ContenderName = "unpacked" | "packed" | "bare";
 
-/** As in ours. */
+/** XREAD batch size, matching our transport. */
 const READ_ENTRIES = 512;
 
-/** Sends that may be on their way, in blocks: two of them, so that neither end waits idle. */
+/** Messages per block. Two blocks are kept in flight so that neither side is idle. */
 const BLOCK_MESSAGES = 2048;
 
 export interface Contender {
-  /** Sends the `seq`-th message; settles when Redis has it. */
+  /** Sends message number `seq` and resolves once Redis has stored it. */
   send(seq: number): Promise<unknown>;
-  /** Calls `arrived` for every message from now on. */
+  /** Starts receiving and calls `arrived` for each message. */
   listen(arrived: () => void): Promise<void>;
 }
 
@@ -34,14 +34,14 @@ export async function contender(
   return name === "bare" ? bare(redisUrl) : ours(name, redisUrl, end);
 }
 
-/** Sends messages `first` up to `first + count`; returns when it began, epoch milliseconds. */
+/** Sends `count` messages numbered from `first`. Returns the start time in epoch milliseconds. */
 export async function sendAll(to: Contender, first: number, count: number): Promise<number> {
   const startedAtMs = monotonicNowMs();
   let earlier: Promise<unknown> = Promise.resolve();
   for (let sent = 0; sent < count;) {
     const blockEnd = Math.min(sent + BLOCK_MESSAGES, count);
     let last: Promise<unknown> = Promise.resolve();
-    // Both media keep the order, so that the last message of a block is the last to be there.
+    // All contenders preserve order, so it is enough to await the last message of a block.
     for (; sent < blockEnd; sent++) last = to.send(first + sent);
     await earlier;
     earlier = last;
@@ -57,8 +57,8 @@ async function ours(
 ): Promise<Contender> {
   const self = end === "sender" ? SENDER : RECEIVER;
   const packing = name === "packed";
-  const medium = `bench-${name}`;
-  const { transport } = await openTransport({ redisUrl, self, medium, packing });
+  const namespace = `bench-${name}`;
+  const { transport } = await openTransport({ redisUrl, self, namespace, packing });
   const payload = new Uint8Array(PAYLOAD_BYTES).fill(7);
   return {
     send(seq) {
@@ -97,7 +97,7 @@ function bare(redisUrl: string): Contender {
       if (reply === null) continue;
       const [[, rows]] = reply as unknown as [[Buffer, [Buffer, Buffer[]][]]];
       for (const [, fields] of rows) {
-        if (fields[1]?.length !== PAYLOAD_BYTES) throw new Error("not the payload");
+        if (fields[1]?.length !== PAYLOAD_BYTES) throw new Error("unexpected payload size");
         arrived();
       }
       lastId = rows.at(-1)![0].toString();
@@ -113,5 +113,5 @@ function bare(redisUrl: string): Contender {
 }
 
 function lost(): never {
-  throw new Error("the bench lost a message");
+  throw new Error("message lost during the benchmark");
 }

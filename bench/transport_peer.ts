@@ -1,10 +1,10 @@
 /**
- * One end of the transport bench, as a process.
+ * Child process that runs the sender or receiver of the transport benchmark.
  *
  * @module
  */
 import { monotonicNowMs } from "../robots/platform/clock.ts";
-import { serve, settingsOfPeer } from "./peer.ts";
+import { serve, peerSettings } from "./peer.ts";
 import { contender, type ContenderName, sendAll } from "./transport_contender.ts";
 
 export interface TransportPeerSettings {
@@ -13,36 +13,38 @@ export interface TransportPeerSettings {
   readonly end: "sender" | "receiver";
 }
 
-/** `listen` prepares for `count` messages, `wait` for all of them, `send` sends them. */
+/**
+ * `listen` expects `count` messages, `send` sends them, and `wait` waits until all have arrived.
+ */
 export type TransportRequest =
   | { readonly do: "listen" | "send"; readonly count: number }
   | { readonly do: "wait" };
 
-/** When sending began or the last message came, epoch milliseconds. */
+/** Time of the first send or the last arrival, in epoch milliseconds. */
 export interface TransportReply {
   readonly atMs: number;
 }
 
-const { redisUrl, name, end } = settingsOfPeer() as TransportPeerSettings;
+const { redisUrl, name, end } = peerSettings() as TransportPeerSettings;
 const connected = contender(name, redisUrl, end);
 let listening: Promise<void> | undefined;
-let due = 0;
+let remaining = 0;
 let sent = 0;
 let arrived = Promise.withResolvers<TransportReply>();
 
 serve(async (request: TransportRequest): Promise<TransportReply> => {
-  const medium = await connected;
+  const endpoint = await connected;
   if (request.do === "wait") return arrived.promise;
   if (request.do === "send") {
-    const atMs = await sendAll(medium, sent + 1, request.count);
+    const atMs = await sendAll(endpoint, sent + 1, request.count);
     sent += request.count;
     return { atMs };
   }
-  due = request.count;
+  remaining = request.count;
   arrived = Promise.withResolvers();
-  await (listening ??= medium.listen(() => {
-    due -= 1;
-    if (due === 0) arrived.resolve({ atMs: monotonicNowMs() });
+  await (listening ??= endpoint.listen(() => {
+    remaining -= 1;
+    if (remaining === 0) arrived.resolve({ atMs: monotonicNowMs() });
   }));
   return { atMs: 0 };
 });

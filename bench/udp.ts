@@ -1,14 +1,14 @@
 /**
- * What reliable messages over UDP cost: small and large ones from one process to another, beside plain
- * datagrams, which may get lost, and TCP.
+ * Benchmarks the reliable UDP transport with small and large messages against raw datagrams and
+ * TCP.
  *
  * @module
  */
 import type { BenchContext, Benchmark, Row } from "./benchmark.ts";
 import { PAYLOAD_BYTES } from "./payload.ts";
 import { Peer } from "./peer.ts";
-import { inTurns, ratio } from "./rounds.ts";
-import { median } from "./statistics.ts";
+import { interleave, ratio } from "./rounds.ts";
+import { median } from "../tools/statistics.ts";
 import type { UdpContenderName } from "./udp_contender.ts";
 import type { UdpPeerSettings, UdpReply, UdpRequest } from "./udp_peer.ts";
 
@@ -20,7 +20,7 @@ const NAMES: readonly UdpContenderName[] = ["plain", "sealed", "datagrams", "tcp
 
 export const udp: Benchmark = {
   name: "udp",
-  about: "messages over UDP, with and without a key, against datagrams and TCP",
+  description: "UDP transport, with and without encryption, vs. raw datagrams and TCP",
   run,
 };
 
@@ -29,7 +29,7 @@ async function run({ quick, progress }: BenchContext): Promise<Row[]> {
   const [plain, sealed, datagrams, tcp] = streams as [Stream, Stream, Stream, Stream];
   const rates = (messageBytes: number, fullCount: number) => {
     const count = fullCount / (quick ? 5 : 1);
-    return inTurns(quick ? 2 : 9, {
+    return interleave(quick ? 2 : 9, {
       plain: () => plain.bytesPerMs(count, messageBytes),
       datagrams: () => datagrams.bytesPerMs(count, messageBytes),
       sealed: () => sealed.bytesPerMs(count, messageBytes),
@@ -41,12 +41,12 @@ async function run({ quick, progress }: BenchContext): Promise<Row[]> {
     const small = await rates(PAYLOAD_BYTES, SMALL_COUNT);
     progress("large messages");
     const large = await rates(LARGE_BYTES, LARGE_COUNT);
-    const rows = (sizes: string, rate: typeof small, words: (of: readonly number[]) => string) =>
+    const rows = (sizes: string, rate: typeof small, format: (of: readonly number[]) => string) =>
       (["plain", "sealed"] as const).flatMap((ours) =>
         (["datagrams", "tcp"] as const).map((baseline) => ({
-          what: `${sizes}, ${ours === "plain" ? "checksum" : "AES-256-GCM"}`,
-          ours: words(rate[ours]),
-          baseline: `${words(rate[baseline])} ${baseline === "tcp" ? "TCP" : "datagrams"}`,
+          label: `${sizes}, ${ours === "plain" ? "checksum" : "AES-256-GCM"}`,
+          ours: format(rate[ours]),
+          baseline: `${format(rate[baseline])} ${baseline === "tcp" ? "TCP" : "datagrams"}`,
           ...ratio(rate[ours], rate[baseline]),
         })),
       );
@@ -61,7 +61,7 @@ async function run({ quick, progress }: BenchContext): Promise<Row[]> {
   }
 }
 
-/** A sender and a receiver in processes of their own. */
+/** A sender and a receiver in separate processes. */
 class Stream {
   readonly #sender: Peer;
   readonly #receiver: Peer;
@@ -73,16 +73,16 @@ class Stream {
 
   static async open(name: UdpContenderName): Promise<Stream> {
     const stream = new Stream({ name });
-    const { port = 0 } = await ask(stream.#receiver, { do: "listen" });
-    await ask(stream.#sender, { do: "connect", port });
+    const { port = 0 } = await sendRequest(stream.#receiver, { do: "listen" });
+    await sendRequest(stream.#sender, { do: "connect", port });
     return stream;
   }
 
-  /** From the first send to the last arrival. */
+  /** Returns the throughput from the first send to the last arrival. */
   async bytesPerMs(count: number, messageBytes: number): Promise<number> {
     const [{ atMs: startMs = 0 }, { atMs: endMs = 0, bytes = 0 }] = await Promise.all([
-      ask(this.#sender, { do: "send", count, messageBytes }),
-      ask(this.#receiver, { do: "wait", bytes: count * messageBytes }),
+      sendRequest(this.#sender, { do: "send", count, messageBytes }),
+      sendRequest(this.#receiver, { do: "wait", bytes: count * messageBytes }),
     ]);
     return bytes / (endMs - startMs);
   }
@@ -92,6 +92,6 @@ class Stream {
   }
 }
 
-function ask(peer: Peer, request: UdpRequest): Promise<UdpReply> {
-  return peer.ask<UdpReply>(request);
+function sendRequest(peer: Peer, request: UdpRequest): Promise<UdpReply> {
+  return peer.request<UdpReply>(request);
 }

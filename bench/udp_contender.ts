@@ -1,6 +1,6 @@
 /**
- * Two ends of a one-way stream of messages over loopback: ours over UDP, with and without a key, and the
- * baselines, datagrams as they are and TCP.
+ * Loopback senders and receivers for the UDP benchmark: our transport with and without encryption,
+ * raw datagrams and TCP.
  *
  * @module
  */
@@ -12,12 +12,12 @@ import { RECEIVER, SENDER } from "./payload.ts";
 
 export type UdpContenderName = "plain" | "sealed" | "datagrams" | "tcp";
 
-/** As each datagram of ours. Larger messages are sent in pieces. */
+/** Datagram size, matching our transport. Larger messages are fragmented. */
 const DATAGRAM_BYTES = 1200;
 
 const KEY = new Uint8Array(32).fill(7);
 
-/** Calls `arrived` with the bytes of messages that came; returns the port. */
+/** Starts a receiver that calls `arrived` with the number of bytes received. Returns its port. */
 export async function listen(
   name: UdpContenderName,
   arrived: (bytes: number) => void,
@@ -48,7 +48,10 @@ export async function listen(
   }
 }
 
-/** Returns what sends a message to the one who listens there, and when to send more. */
+/**
+ * Connects to `port` and returns a send function, which may return a promise to signal
+ * backpressure.
+ */
 export async function sender(
   name: UdpContenderName,
   port: number,
@@ -81,14 +84,14 @@ export async function sender(
     default: {
       const transport = await openUdpTransport({ self: SENDER, generation: "1", ...keysOf(name) });
       await transport.start({ message() {}, malformed() {}, lost() {} });
-      transport.learn(RECEIVER, `127.0.0.1:${port}`);
+      transport.setAddress(RECEIVER, `127.0.0.1:${port}`);
       return (message) => transport.send(RECEIVER, message);
     }
   }
 }
 
 function lost(): never {
-  throw new Error("the bench lost a message");
+  throw new Error("message lost during the benchmark");
 }
 
 function keysOf(name: UdpContenderName): { keys?: Uint8Array[] } {

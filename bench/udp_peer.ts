@@ -1,39 +1,39 @@
 /**
- * One end of the UDP bench, as a process.
+ * Child process that runs the sender or receiver of the UDP benchmark.
  *
  * @module
  */
 import { randomBytes } from "node:crypto";
 import { monotonicNowMs } from "../robots/platform/clock.ts";
 import { sleep } from "../robots/platform/deadline.ts";
-import { serve, settingsOfPeer } from "./peer.ts";
+import { serve, peerSettings } from "./peer.ts";
 import { listen, sender, type UdpContenderName } from "./udp_contender.ts";
 
 export interface UdpPeerSettings {
   readonly name: UdpContenderName;
 }
 
-/** `wait` waits until so many bytes came, or no more do. */
+/** `wait` returns once `bytes` bytes have arrived or traffic has stopped. */
 export type UdpRequest =
   | { readonly do: "listen" }
   | { readonly do: "wait"; readonly bytes: number }
   | { readonly do: "connect"; readonly port: number }
   | { readonly do: "send"; readonly count: number; readonly messageBytes: number };
 
-/** When sending began or the last message came. */
+/** `atMs` is the time of the first send or the last arrival. */
 export interface UdpReply {
   readonly port?: number;
   readonly atMs?: number;
   readonly bytes?: number;
 }
 
-/** Nothing comes any more. */
+/** Idle time after which the remaining messages are considered lost. */
 const SILENCE_MS = 500;
 
-/** Messages between two looks whether the medium wants a pause. */
+/** Number of messages between backpressure checks. */
 const BLOCK_MESSAGES = 64;
 
-const { name } = settingsOfPeer() as UdpPeerSettings;
+const { name } = peerSettings() as UdpPeerSettings;
 let arrivedBytes = 0;
 let arrivedAtMs = 0;
 let send: (message: Uint8Array) => Promise<unknown> | undefined;
@@ -58,10 +58,10 @@ function arrive(bytes: number): void {
 }
 
 async function wait(expectedBytes: number): Promise<UdpReply> {
-  const beganAtMs = monotonicNowMs();
+  const startedAtMs = monotonicNowMs();
   const isOver = (): boolean =>
     arrivedBytes >= expectedBytes ||
-    monotonicNowMs() - Math.max(beganAtMs, arrivedAtMs) > SILENCE_MS;
+    monotonicNowMs() - Math.max(startedAtMs, arrivedAtMs) > SILENCE_MS;
   while (!isOver()) await sleep(1);
   const reply = { atMs: arrivedAtMs, bytes: arrivedBytes };
   arrivedBytes = 0;

@@ -1,6 +1,6 @@
 /**
- * How many messages the workbench transfers between processes on stdin and stdout, and the latency
- * that it adds. The baseline is the same programs with their pipes connected directly.
+ * Benchmarks the workbench's message throughput over stdio and the latency it adds. The baseline is
+ * the same programs with their pipes connected directly.
  *
  * @module
  */
@@ -17,8 +17,8 @@ import { DEFAULT_PLAN } from "../coordinator/workbench/plan.ts";
 import { processHost } from "../coordinator/workbench/nodes/process_host.ts";
 import { WallClock } from "../coordinator/workbench/clock/wall_clock.ts";
 import { atLeast, atMost, type BenchContext, type Benchmark, type Row } from "./benchmark.ts";
-import { inTurns } from "./rounds.ts";
-import { median, quantile, range } from "./statistics.ts";
+import { interleave } from "./rounds.ts";
+import { median, quantile, range } from "../tools/statistics.ts";
 
 const PROGRAM = join(import.meta.dirname, "workbench_node.mjs");
 
@@ -27,30 +27,30 @@ const NODES = ["n0", "n1"];
 /** Messages in flight, enough that neither node waits. */
 const WINDOW = 1000;
 
-/** As in the measurement of Maelstrom. */
+/** Number of clients, matching the Maelstrom measurement. */
 const CLIENTS = 40;
 
-/** The requested latency, and the pause between the messages of the bench's node. */
+/** Configured network latency, and the maximum pause between latency probes. */
 const LATENCY_MS = 10;
 const PAUSE_MS = 10;
 
-const ANSWER_MS_MAX = 30_000;
+const REPLY_MS_MAX = 30_000;
 
-/** Measured on such a machine. */
+/** Maelstrom's results on comparable hardware. */
 const MAELSTROM = { messagesPerS: 11_400, echoesPerS: 5700 };
 
 export const workbench: Benchmark = {
   name: "workbench",
-  about: "messages between nodes on stdin and stdout, and added latency, against joined pipes",
+  description: "stdio message throughput and added latency vs. direct pipes",
   run,
 };
 
 async function run({ quick, progress }: BenchContext): Promise<Row[]> {
   const ms = quick ? 500 : 3000;
   progress("messages");
-  const rates = await inTurns(quick ? 1 : 3, {
-    ours: () => routed(ms),
-    joined: () => joined(ms),
+  const rates = await interleave(quick ? 1 : 3, {
+    ours: () => routedRate(ms),
+    direct: () => directRate(ms),
     echoes: () => echoes(ms),
   });
   progress("latency");
@@ -59,36 +59,36 @@ async function run({ quick, progress }: BenchContext): Promise<Row[]> {
   const ten = await addedMs(LATENCY_MS, trips);
   return [
     {
-      what: "messages between two nodes, a second",
+      label: "throughput between two nodes",
       ours: `${perSecond(rates.ours)}/s`,
-      baseline: `${perSecond(rates.joined)}/s joined pipes`,
+      baseline: `${perSecond(rates.direct)}/s direct pipes`,
       value: median(rates.ours) / 1000,
       unit: "thousand/s",
       range: range(rates.ours.map((each) => each / 1000)),
-      mark: atLeast(50),
+      target: atLeast(50),
     },
     {
-      what: "against Maelstrom on such a machine",
+      label: "vs. Maelstrom on comparable hardware",
       ours: `${perSecond(rates.ours)}/s`,
       baseline: `${MAELSTROM.messagesPerS}/s`,
       value: median(rates.ours) / MAELSTROM.messagesPerS,
     },
     {
-      what: `echoes of one node, ${CLIENTS} clients in a closed loop`,
+      label: `echo on one node, ${CLIENTS} closed-loop clients`,
       ours: `${perSecond(rates.echoes)}/s`,
       baseline: `${MAELSTROM.echoesPerS}/s Maelstrom`,
       value: median(rates.echoes) / MAELSTROM.echoesPerS,
     },
-    added("one way from program to program, p50", zero, 0.5),
-    added("one way from program to program, p99", zero, 0.99),
-    added(`added to ${LATENCY_MS} ms, p50`, ten, 0.5),
-    { ...added(`added to ${LATENCY_MS} ms, p99`, ten, 0.99), mark: atMost(1) },
+    latencyRow("one-way latency, p50", zero, 0.5),
+    latencyRow("one-way latency, p99", zero, 0.99),
+    latencyRow(`overhead at ${LATENCY_MS} ms latency, p50`, ten, 0.5),
+    { ...latencyRow(`overhead at ${LATENCY_MS} ms latency, p99`, ten, 0.99), target: atMost(1) },
   ];
 }
 
-function added(what: string, samples: readonly number[], p: number): Row {
+function latencyRow(label: string, samples: readonly number[], p: number): Row {
   const value = quantile(samples, p);
-  return { what, ours: `${value.toFixed(3)} ms`, baseline: "", value, unit: "ms" };
+  return { label, ours: `${value.toFixed(3)} ms`, baseline: "", value, unit: "ms" };
 }
 
 function perSecond(samples: readonly number[]): number {
@@ -115,12 +115,13 @@ class Bench {
     const plan = { ...DEFAULT_PLAN, latency };
     this.network = new Network({ clock: this.#clock, plan, journal });
     this.#host = processHost({ clock: this.#clock, bin: PROGRAM, args: [] })({
-      send: (message, line) => (this.network.send(message, line) ? undefined : "nobody is there"),
+      send: (message, line) =>
+        this.network.send(message, line) ? undefined : "unknown destination",
       crashed: ({ how, lastLines }) => {
-        throw new Error(`a node of the bench ended: ${how}\n${lastLines.join("\n")}`);
+        throw new Error(`benchmark node exited: ${how}\n${lastLines.join("\n")}`);
       },
       badOutput: ({ text, reason }) => {
-        throw new Error(`a node of the bench said ${text}: ${reason}`);
+        throw new Error(`invalid output from benchmark node: ${text}: ${reason}`);
       },
       clockMs: () => 0,
     });
@@ -133,16 +134,16 @@ class Bench {
       this.#host.start(node);
     }
     await Promise.all(
-      NODES.map((node, i) => this.ask(`c${i}`, node, { type: "init", node_id: node })),
+      NODES.map((node, i) => this.request(`c${i}`, node, { type: "init", node_id: node })),
     );
   }
 
   /** Sends a request from a client and waits for the reply. */
-  ask(client: string, node: string, body: Message["body"]): Promise<Message> {
+  request(client: string, node: string, body: Message["body"]): Promise<Message> {
     const { promise, resolve } = Promise.withResolvers<Message>();
     this.network.attach(client, { kind: "client", deliver: resolve });
     this.network.send({ src: client, dest: node, body: { ...body, msg_id: 1 } });
-    return withDeadline(promise, ANSWER_MS_MAX, `asking ${node} for ${body.type}`);
+    return withDeadline(promise, REPLY_MS_MAX, `sending ${body.type} to ${node}`);
   }
 
   async stop(): Promise<void> {
@@ -151,7 +152,7 @@ class Bench {
   }
 }
 
-async function inBench<T>(latencyMs: number, measure: (bench: Bench) => Promise<T>): Promise<T> {
+async function withBench<T>(latencyMs: number, measure: (bench: Bench) => Promise<T>): Promise<T> {
   const bench = new Bench(latencyMs);
   try {
     await bench.begin();
@@ -161,21 +162,21 @@ async function inBench<T>(latencyMs: number, measure: (bench: Bench) => Promise<
   }
 }
 
-/** Messages a second while two nodes keep a window under way. */
-function routed(ms: number): Promise<number> {
-  return inBench(0, async (bench) => {
+/** Returns messages per second between two nodes that keep a full window in flight. */
+function routedRate(ms: number): Promise<number> {
+  return withBench(0, async (bench) => {
     const body = { type: "flood", to: "n1", window: WINDOW };
     bench.network.send({ src: "c0", dest: "n0", body });
     return await rate(ms, () => bench.received);
   });
 }
 
-/** The same with n0's stdout as n1's stdin and the other way round. */
-async function joined(ms: number): Promise<number> {
+/** Returns messages per second with each node's stdout piped directly to the other's stdin. */
+async function directRate(ms: number): Promise<number> {
   const [n0, n1] = NODES.map((node) => {
     const child = spawn(PROGRAM, { stdio: ["pipe", "pipe", "pipe"] });
     child.stdin.write(asLine("c0", node, { type: "init", node_id: node }));
-    // One of them ends before the other.
+    // Ignore EPIPE when one node exits before the other.
     child.stdin.on("error", () => {});
     return child;
   }) as [ReturnType<typeof spawn>, ReturnType<typeof spawn>];
@@ -201,26 +202,28 @@ function asLine(src: string, dest: string, body: object): string {
 
 /** Echoes per second: each client sends its next request when it gets a reply. */
 function echoes(ms: number): Promise<number> {
-  return inBench(0, async ({ network }) => {
+  return withBench(0, async ({ network }) => {
     let answered = 0;
     for (let i = 0; i < CLIENTS; i++) {
       const name = `c${i}`;
-      const ask = (): void => {
+      const sendRequest = (): void => {
         const body = { type: "echo", echo: `please echo ${answered}`, msg_id: answered };
         network.send({ src: name, dest: "n0", body });
       };
       const deliver = (): void => {
         answered += 1;
-        ask();
+        sendRequest();
       };
       network.attach(name, { kind: "client", deliver });
-      ask();
+      sendRequest();
     }
     return await rate(ms, () => answered);
   });
 }
 
-/** The first third warms up. */
+/**
+ * Returns the increase in `count` per second over `ms`, after warming up for a third of that time.
+ */
 async function rate(ms: number, count: () => number): Promise<number> {
   await sleep(ms / 3);
   const startedMs = performance.now();
@@ -229,11 +232,11 @@ async function rate(ms: number, count: () => number): Promise<number> {
   return ((count() - before) * 1000) / (performance.now() - startedMs);
 }
 
-/** What a message takes beyond the latency, one way, from program to program: half of a round trip. */
+/** Returns samples of one-way overhead: half the round-trip time minus the configured latency. */
 function addedMs(latencyMs: number, count: number): Promise<number[]> {
-  return inBench(latencyMs, async (bench) => {
+  return withBench(latencyMs, async (bench) => {
     const body = { type: "trips", to: "n1", count, pauseMs: PAUSE_MS };
-    const { body: answer } = await bench.ask("c2", "n0", body);
-    return (answer["us"] as number[]).map((us) => us / 2000 - latencyMs);
+    const { body: reply } = await bench.request("c2", "n0", body);
+    return (reply["us"] as number[]).map((us) => us / 2000 - latencyMs);
   });
 }

@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 /**
- * The node of the workbench's bench: plain JavaScript that reads whole chunks and answers them in one
- * write, so that the bench measures the way between nodes.
+ * Node for the workbench benchmark. Replies to each input chunk with a single write so that routing
+ * dominates the measurement.
  *
  * @module
  */
@@ -24,7 +24,7 @@ const handlers = {
   echo({ src, body }) {
     send(src, { type: "echo_ok", echo: body.echo, in_reply_to: body.msg_id });
   },
-  // Keeps `window` messages under way until it is told to stop.
+  // Keeps `window` messages in flight until a `stop` message arrives.
   flood({ body }) {
     for (let i = 0; i < body.window; i++) send(body.to, { type: "ping", msg_id: i });
   },
@@ -39,7 +39,7 @@ const handlers = {
     isOver = true;
     process.stderr.write(`${received}\n`);
   },
-  // One message at a time, with pauses, to another and back.
+  // Measures round trips to another node, one at a time with random pauses.
   trips({ src, body }) {
     const us = [];
     let sentNs = 0n;

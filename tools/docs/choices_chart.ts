@@ -1,20 +1,21 @@
 /**
- * The chart of docs/glomers.md: what ways to broadcast cost in messages and in latency.
+ * Draws the chart of docs/glomers.md: message count versus latency for each broadcast
+ * configuration.
  *
  * @module
  */
 import type { BroadcastLine } from "./choices_page.ts";
 import { type Axis, type Chart, type Panel, plotSvg, type Series, type Style } from "./plot.ts";
 
-const KINDS = ["sent at once", "batches", "hub", "target of 3d", "target of 3e"];
+const KINDS = ["unbatched", "batches", "hub", "3d target", "3e target"];
 
 const STYLES: Chart["styles"] = [
-  ["dots", "as Maelstrom delivers"],
-  ["rings", "exact"],
+  ["dots", "Maelstrom delivery"],
+  ["rings", "exact delivery"],
 ];
 
 const MESSAGES: Axis = {
-  label: "messages an operation",
+  label: "messages per operation",
   min: 0.2,
   max: 100,
   ticks: [0.2, 0.5, 1, 2, 5, 10, 20, 50, 100],
@@ -29,7 +30,7 @@ const latency = (label: string): Axis => ({
   scale: "log",
 });
 
-/** Most messages an operation, and latencies in ms, of a challenge. */
+/** A challenge's upper limits on messages per operation and on latency. */
 interface Target {
   readonly messages: number;
   readonly medianMs: number;
@@ -43,12 +44,12 @@ const TARGETS: readonly Target[] = [
 
 export function choicesChart(lines: readonly BroadcastLine[]): string {
   return plotSvg({
-    title: "Ways to broadcast to 25 nodes: messages an operation against latency",
+    title: "Broadcast configurations on 25 nodes: messages per operation versus latency",
     colors: KINDS,
     styles: STYLES,
     panels: [
-      panel(lines, "median, ms until everywhere", "medianMs"),
-      panel(lines, "maximum, ms until everywhere", "maxMs"),
+      panel(lines, "median propagation latency (ms)", "medianMs"),
+      panel(lines, "maximum propagation latency (ms)", "maxMs"),
     ],
   });
 }
@@ -56,38 +57,38 @@ export function choicesChart(lines: readonly BroadcastLine[]): string {
 function panel(
   lines: readonly BroadcastLine[],
   label: string,
-  figure: "medianMs" | "maxMs",
+  metric: "medianMs" | "maxMs",
 ): Panel {
-  const drawn = (style: Style, delivery: "maelstrom" | "exact"): Series[] =>
+  const seriesFor = (style: Style, delivery: "maelstrom" | "exact"): Series[] =>
     [0, 1, 2].map((color) => ({
       color,
       style,
       points: lines
-        .filter(({ choice }) => kindOf(choice.how) === color)
-        .map((line) => [line.messages, line[delivery][figure]] as const),
+        .filter(({ choice }) => kindOf(choice.label) === color)
+        .map((line) => [line.messages, line[delivery][metric]] as const),
     }));
   const targets = TARGETS.map((target, i): Series => {
-    const most = target[figure];
+    const limitMs = target[metric];
     const { messages } = target;
     return {
       color: 3 + i,
       style: "dashed",
-      // All that is below and to the left of it reaches the target.
+      // Points below and to the left of this line meet the target.
       points: [
-        [MESSAGES.min, most],
-        [messages, most],
+        [MESSAGES.min, limitMs],
+        [messages, limitMs],
         [messages, 100],
       ],
     };
   });
   return {
-    title: figure === "medianMs" ? "median" : "maximum",
+    title: metric === "medianMs" ? "median" : "maximum",
     x: MESSAGES,
     y: latency(label),
-    series: [...targets, ...drawn("rings", "exact"), ...drawn("dots", "maelstrom")],
+    series: [...targets, ...seriesFor("rings", "exact"), ...seriesFor("dots", "maelstrom")],
   };
 }
 
-function kindOf(how: string): number {
-  return KINDS.findIndex((kind) => how.startsWith(kind));
+function kindOf(label: string): number {
+  return KINDS.findIndex((kind) => label.startsWith(kind));
 }

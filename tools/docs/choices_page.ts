@@ -1,5 +1,5 @@
 /**
- * What the choices of broadcasts and logs cost, side by side: the tables of docs/glomers.md.
+ * Measures broadcast and log configurations and formats the tables of docs/glomers.md.
  *
  * @module
  */
@@ -9,85 +9,86 @@ import { seedResult } from "../../coordinator/workbench/challenges/challenge_res
 import type { Delivery, TestPlan, TopologyName } from "../../coordinator/workbench/plan.ts";
 import type { TestOutcome } from "../../coordinator/workbench/record/record.ts";
 import { testInVirtualTime } from "../../coordinator/workbench/run/run_test.ts";
-import { figure, msOf } from "../../coordinator/workbench/words.ts";
+import { formatMetric, msOf } from "../../coordinator/workbench/format.ts";
 import { PROGRAMS } from "../../apps/glomers/programs.ts";
-import { markdownTable, withMadePart } from "./markdown_parts.ts";
+import { markdownTable, replaceGeneratedSection } from "./markdown_parts.ts";
+import { median } from "../statistics.ts";
 
-/** The tables show the medians. */
+/** The tables report medians across these seeds. */
 const SEEDS = ["1", "2", "3", "4", "5"];
 
-const EASY = { nemesis: [], loss: 0, duplicate: 0 } as const;
+const NO_FAULTS = { nemesis: [], loss: 0, duplicate: 0 } as const;
 
-export interface Broadcasting {
-  readonly how: string;
+export interface BroadcastConfig {
+  readonly label: string;
   readonly program: string;
   readonly args: readonly string[];
   readonly topology?: TopologyName;
 }
 
-const told = (batchMs: number, topology: TopologyName): Broadcasting => ({
-  how: `${batchMs === 0 ? "sent at once" : `batches of ${batchMs} ms`}, ${topology}`,
+const flooding = (batchMs: number, topology: TopologyName): BroadcastConfig => ({
+  label: `${batchMs === 0 ? "unbatched" : `batches of ${batchMs} ms`}, ${topology}`,
   program: "broadcast",
   args: ["--batch-ms", String(batchMs)],
   topology,
 });
 
-const gathered = (epochMs: number, ...args: readonly string[]): Broadcasting => ({
-  how: ["hub", epochMs === 0 ? "no epochs" : `${epochMs} ms`, ...args].join(", "),
+const hub = (epochMs: number, ...args: readonly string[]): BroadcastConfig => ({
+  label: ["hub", epochMs === 0 ? "no epochs" : `${epochMs} ms`, ...args].join(", "),
   program: "broadcast-hub",
   args: ["--epoch-ms", String(epochMs), ...args.flatMap((arg) => arg.split(" "))],
 });
 
-export const BROADCASTINGS: readonly Broadcasting[] = [
-  told(0, "grid"),
-  told(0, "tree4"),
-  told(100, "grid"),
-  told(100, "tree4"),
-  told(300, "tree4"),
-  gathered(0),
-  gathered(100),
-  gathered(350),
-  gathered(409, "--answer-ms 10"),
-  gathered(440, "--slack-ms 25"),
-  gathered(500),
-  gathered(1400),
-  gathered(1600),
-  gathered(1700, "--slack-ms 20"),
-  gathered(1750),
+export const BROADCAST_CONFIGS: readonly BroadcastConfig[] = [
+  flooding(0, "grid"),
+  flooding(0, "tree4"),
+  flooding(100, "grid"),
+  flooding(100, "tree4"),
+  flooding(300, "tree4"),
+  hub(0),
+  hub(100),
+  hub(350),
+  hub(409, "--answer-ms 10"),
+  hub(440, "--slack-ms 25"),
+  hub(500),
+  hub(1400),
+  hub(1600),
+  hub(1700, "--slack-ms 20"),
+  hub(1750),
 ];
 
-export interface Logging {
+export interface LogConfig {
   readonly program: string;
   readonly args: readonly string[];
   readonly periodMs: number;
 }
 
-const logs = (program: string, args: readonly string[], ...periods: number[]): Logging[] =>
+const logs = (program: string, args: readonly string[], ...periods: number[]): LogConfig[] =>
   periods.map((periodMs) => ({ program, args, periodMs }));
 
-export const LOGGINGS: readonly Logging[] = [
+export const LOG_CONFIGS: readonly LogConfig[] = [
   ...logs("kafka-lanes", ["--ack", "local"], 0, 10, 50, 100),
   ...logs("kafka-lanes", ["--ack", "all"], 0, 10, 20, 50, 100),
   ...logs("kafka-lin-kv", [], 0, 10, 50),
 ];
 
-/** How long it takes until all nodes have an element. */
+/** Time for an element to reach all nodes. */
 interface Spread {
   readonly medianMs: number;
   readonly maxMs: number;
 }
 
-/** The cost of a way to broadcast. */
+/** Measurements of one broadcast configuration. */
 export interface BroadcastLine {
-  readonly choice: Broadcasting;
-  /** Per operation, as Maelstrom delivers. */
+  readonly choice: BroadcastConfig;
+  /** Messages per operation with Maelstrom-style delivery. */
   readonly messages: number;
   readonly maelstrom: Spread;
   readonly exact: Spread;
 }
 
-export async function broadcastLine(choice: Broadcasting): Promise<BroadcastLine> {
-  const measured = async (delivery: Delivery): Promise<Spread & { messages: number }> => {
+export async function broadcastLine(choice: BroadcastConfig): Promise<BroadcastLine> {
+  const measure = async (delivery: Delivery): Promise<Spread & { messages: number }> => {
     const outcomes = await outcomesOf(choice.program, {
       ...planOf("3d", delivery),
       args: choice.args,
@@ -95,22 +96,22 @@ export async function broadcastLine(choice: Broadcasting): Promise<BroadcastLine
     });
     const results = outcomes.map((outcome) => seedResult(outcome, undefined).figures);
     return {
-      messages: median(results.map(({ msgsPerOp }) => msgsPerOp)),
-      medianMs: median(results.map(({ medianMs }) => medianMs)),
-      maxMs: median(results.map(({ maxMs }) => maxMs)),
+      messages: medianIfComplete(results.map(({ msgsPerOp }) => msgsPerOp)),
+      medianMs: medianIfComplete(results.map(({ medianMs }) => medianMs)),
+      maxMs: medianIfComplete(results.map(({ maxMs }) => maxMs)),
     };
   };
-  const { messages, ...maelstrom } = await measured("maelstrom");
-  const { messages: _, ...exact } = await measured("exact");
+  const { messages, ...maelstrom } = await measure("maelstrom");
+  const { messages: _, ...exact } = await measure("exact");
   return { choice, messages, maelstrom, exact };
 }
 
 export function broadcastCells({ choice, messages, maelstrom, exact }: BroadcastLine): string[] {
   const times = [maelstrom.medianMs, maelstrom.maxMs, exact.medianMs, exact.maxMs];
-  return [choice.how, figure(messages), ...times.map(msOf)];
+  return [choice.label, formatMetric(messages), ...times.map(msOf)];
 }
 
-export async function logLine({ program, args, periodMs }: Logging): Promise<string[]> {
+export async function logLine({ program, args, periodMs }: LogConfig): Promise<string[]> {
   const row = args.includes("all") ? "5c-all" : "5c";
   const outcomes = await outcomesOf(program, {
     ...planOf(row, "exact"),
@@ -118,11 +119,11 @@ export async function logLine({ program, args, periodMs }: Logging): Promise<str
   });
   const messages = outcomes.map((each) => seedResult(each, undefined).figures.msgsPerOp);
   const quantile = (f: string, point: "0.5" | "0.99"): string =>
-    msOf(median(outcomes.map((each) => okQuantile(each, f, point))));
+    msOf(medianIfComplete(outcomes.map((each) => okQuantile(each, f, point))));
   return [
     `\`${[program, ...args].join(" ")}\``,
     String(periodMs),
-    figure(median(messages)),
+    formatMetric(medianIfComplete(messages)),
     `${quantile("send", "0.5")} / ${quantile("send", "0.99")}`,
     `${quantile("poll", "0.5")} / ${quantile("poll", "0.99")}`,
   ];
@@ -138,15 +139,15 @@ function okQuantile(
 
 function planOf(id: string, delivery: Delivery): TestPlan {
   const [row] = rowsNamed([id]);
-  return { ...planOfRow(row!, "1", { ...EASY, delivery }), expectations: [] };
+  return { ...planOfRow(row!, "1", { ...NO_FAULTS, delivery }), expectations: [] };
 }
 
-/** @throws Error when a run is invalid. */
+/** Runs a program once per seed. @throws Error if a run is invalid. */
 async function outcomesOf(program: string, plan: TestPlan): Promise<TestOutcome[]> {
   const start = await PROGRAMS[program]!.load();
   const outcomes: TestOutcome[] = [];
   for (const seed of SEEDS) {
-    // One after the other: they share the memory of this process.
+    // Run sequentially to limit memory use.
     const { outcome } = await testInVirtualTime({ plan: { ...plan, seed }, program: start });
     if (outcome.valid !== true)
       throw new Error(`${program} ${plan.args.join(" ")} is not valid with seed ${seed}`);
@@ -155,35 +156,39 @@ async function outcomesOf(program: string, plan: TestPlan): Promise<TestOutcome[
   return outcomes;
 }
 
-/** The middle one; of none, and where one is missing, there is none. */
-function median(values: readonly (number | undefined)[]): number {
-  const known = values.filter((value) => value !== undefined).toSorted((a, b) => a - b);
-  return known.length === values.length ? known[values.length >> 1]! : Number.NaN;
+/** Returns the median, or NaN if any value is missing. */
+function medianIfComplete(values: readonly (number | undefined)[]): number {
+  const known = values.filter((value) => value !== undefined);
+  return known.length === values.length ? median(known) : Number.NaN;
 }
 
 const BROADCAST_HEAD = [
-  "how",
-  "messages an operation",
-  "as Maelstrom delivers: median, ms",
+  "configuration",
+  "messages per operation",
+  "Maelstrom delivery: median, ms",
   "max, ms",
-  "exact: median, ms",
+  "exact delivery: median, ms",
   "max, ms",
 ];
 const LOG_HEAD = [
   "program",
   "period, ms",
-  "messages an operation",
+  "messages per operation",
   "send, median / p99 ms",
   "poll, median / p99 ms",
 ];
 
-/** `page` with the tables of these lines in the place of those before. */
+/** Returns `page` with its generated tables replaced. */
 export function withChoices(
   page: string,
   broadcasts: readonly BroadcastLine[],
   logLines: readonly string[][],
 ): string {
   const table = markdownTable(BROADCAST_HEAD, broadcasts.map(broadcastCells));
-  const changed = withMadePart(page, "npm run choices, broadcast", table);
-  return withMadePart(changed, "npm run choices, logs", markdownTable(LOG_HEAD, logLines));
+  const changed = replaceGeneratedSection(page, "npm run choices, broadcast", table);
+  return replaceGeneratedSection(
+    changed,
+    "npm run choices, logs",
+    markdownTable(LOG_HEAD, logLines),
+  );
 }

@@ -1,11 +1,12 @@
 /**
- * Takes the pictures of runs and chats that go on, and of what a page says when there is nothing to see.
+ * Takes screenshots of the live run page, its empty and error states, and the chat page.
  *
  * @module
  */
 import { spawn } from "node:child_process";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
+import type { Browser, Page } from "playwright-core";
 import { ChatNode } from "../../apps/chat/chat_node.ts";
 import { serveChat } from "../../apps/chat/chat_page.ts";
 import { overUdp } from "../../apps/chat/transports.ts";
@@ -17,123 +18,128 @@ import { monotonicNowMs } from "../../robots/platform/clock.ts";
 import { sleep } from "../../robots/platform/deadline.ts";
 import { eventually } from "../../test/support/eventually.ts";
 import { freePorts } from "../../test/support/free_ports.ts";
-import type { Chromium, Page } from "../chromium.ts";
 
 const HEARSAY = join(import.meta.dirname, "../../bin/hearsay.mjs");
 
-/** Robots need so long to lose messages, learn of a cut and die. */
-const SETTLED_MS = 1500;
+/** Time for the dropped messages, the partition and the kill to show up on the page. */
+const SETTLE_MS = 1500;
 
-/** Between two things that people say. */
-const READABLE_MS = 700;
+/** Pause between chat messages. */
+const MESSAGE_PAUSE_MS = 700;
+/** Time for probes to report to the observer which messages each user has received. */
+const PROBE_WAIT_MS = 5000;
 
-/** Cuts a real run and kills a robot of it, by the buttons of its page. */
-export async function pictureRun(
-  browser: Chromium,
-  directory: string,
-  path: string,
-): Promise<void> {
+/**
+ * Starts a real run, injects a partition and a kill through the page's buttons, and takes a
+ * screenshot.
+ */
+export async function captureRun(browser: Browser, directory: string, path: string): Promise<void> {
   const flags =
     "run --run demo --seed 4 --loss 0.1 --delay-ms 40 --quiet-ms 60000 --json --control";
   const env = { ...process.env, HEARSAY_REDIS_PRIVATE: "1" };
   const run = spawn(process.execPath, [HEARSAY, ...flags.split(" "), "--dir", directory], { env });
-  let said = "";
-  run.stderr.on("data", (data: Buffer) => (said += data.toString()));
+  let stderr = "";
+  run.stderr.on("data", (data: Buffer) => (stderr += data.toString()));
   try {
-    await eventually(() => said.includes("live at "));
-    const page = await browser.newPage({ viewport: { width: 1200, height: 850 } });
-    await page.goto(/live at (\S+)/.exec(said)![1]!);
-    await says(page, "#rings", "10 of 10 know");
+    await eventually(() => stderr.includes("live at "));
+    const page = await browser.newPage({ viewport: { width: 1200, height: 1040 } });
+    await page.goto(/live at (\S+)/.exec(stderr)![1]!);
+    await waitForText(page, "#rings", "10 of 10 know");
     await page.click("#cut");
-    await says(page, "#cut", "Heal the cut");
+    await waitForText(page, "#cut", "Heal partition");
     await page.click("#kill");
-    await says(page, "#rings", "9 of 10 know");
-    await sleep(SETTLED_MS);
+    await waitForText(page, "#rings", "9 of 10 know");
+    await sleep(SETTLE_MS);
     await page.screenshot({ path });
     await page.close();
   } finally {
     run.kill("SIGINT");
-    await new Promise((ended) => run.once("close", ended));
+    await new Promise((resolve) => run.once("close", resolve));
     rmSync(join(directory, "demo"), { recursive: true, force: true });
   }
 }
 
-/** A mesh of which nothing is heard, then no more, and whose page loses its server. */
-export async function pictureSilence(browser: Chromium, directory: string): Promise<void> {
+/**
+ * Captures the live page in three states: no reports yet, stale reports, and server disconnected.
+ */
+export async function captureStatusPages(browser: Browser, directory: string): Promise<void> {
   const feed = new LiveFeed();
   const startedAtMs = monotonicNowMs();
   const facts = { endS: 0, services: [], faults: [] };
   const live = new LiveRun({
     feed,
-    title: "The mesh of localhost:5001",
+    title: "Mesh at localhost:5001",
     names: [],
     startedAtMs,
     facts: () => facts,
   });
   const server = await serveRun({ live, feed, shows: {}, port: 0, host: "127.0.0.1" });
   const page = await browser.newPage({
-    viewport: { width: 390, height: 470 },
+    viewport: { width: 390, height: 448 },
     deviceScaleFactor: 2,
   });
-  const take = async (name: string, status: string): Promise<void> => {
-    await says(page, "#status", status);
+  const capture = async (name: string, status: string): Promise<void> => {
+    await waitForText(page, "#status", status);
     await page.screenshot({ path: join(directory, `watch-${name}.png`) });
   };
   await page.goto(server.url);
-  await take("empty", "Waiting");
+  await capture("empty", "Waiting");
   for (const robot of ["a", "b", "c", "d", "e"]) {
-    live.heard({ kind: "started", robot, atMs: monotonicNowMs() });
+    live.onEvent({ kind: "started", robot, atMs: monotonicNowMs() });
   }
-  await take("stale", "Nobody reports");
+  await capture("stale", "No recent reports");
   await server.close();
-  await take("disconnected", "Disconnected");
+  await capture("disconnected", "Disconnected");
   live.end("over");
   await page.close();
 }
 
-function moderate(): Moderator {
+function createModerator(): Moderator {
   return new Moderator();
 }
 
-async function says(page: Page, selector: string, text: string): Promise<void> {
+async function waitForText(page: Page, selector: string, text: string): Promise<void> {
   await eventually(async () => (await page.textContent(selector))!.startsWith(text));
 }
 
-/** Three people chat, and one of them is cut off. */
-export async function pictureChat(browser: Chromium, path: string): Promise<void> {
-  const places = (await freePorts(4)).map((port) => ({ host: "127.0.0.1", port }));
+/** Captures a three-user chat in which one user is partitioned. */
+export async function captureChat(browser: Browser, path: string): Promise<void> {
+  const addresses = (await freePorts(4)).map((port) => ({ host: "127.0.0.1", port }));
   const nodes: ChatNode[] = [];
-  for (const place of places) {
-    const others = places.filter((each) => each !== place);
+  for (const address of addresses) {
+    const others = addresses.filter((each) => each !== address);
     const open = overUdp(
-      place,
+      address,
       others.map(({ host, port }) => `${host}:${port}`),
     );
-    const quiet = { moderator: moderate, note: console.error, changed: () => {} };
-    nodes.push(await ChatNode.open({ ...quiet, open }));
+    const callbacks = { moderator: createModerator, onNotice: console.error, onChange: () => {} };
+    nodes.push(await ChatNode.open({ ...callbacks, open }));
   }
   const [alice, bob, carol, observer] = nodes as [ChatNode, ChatNode, ChatNode, ChatNode];
   const server = await serveChat(observer, 0, "127.0.0.1");
   const page = await browser.newPage({ viewport: { width: 900, height: 490 } });
-  const say = async (node: ChatNode, text: string): Promise<void> => {
-    await node.perform({ kind: "say", text });
+  const send = async (node: ChatNode, text: string): Promise<void> => {
+    await node.execute({ kind: "say", text });
     await eventually(async () => (await page.textContent("#timelines"))!.includes(text));
-    await sleep(READABLE_MS);
+    await sleep(MESSAGE_PAUSE_MS);
   };
   try {
     await page.goto(server.url);
-    await alice.perform({ kind: "join", name: "alice" });
-    await bob.perform({ kind: "join", name: "bob" });
-    await carol.perform({ kind: "join", name: "carol" });
-    await say(alice, "Does anybody hear me?");
-    await say(bob, "I do, most of the time");
-    await say(carol, "Me too. Now cut me off");
-    await eventually(async () => !(await page.textContent("#timelines"))!.includes("lacks"));
+    await alice.execute({ kind: "join", name: "alice" });
+    await bob.execute({ kind: "join", name: "bob" });
+    await carol.execute({ kind: "join", name: "carol" });
+    await send(alice, "Can anyone hear me?");
+    await send(bob, "Loud and clear");
+    await send(carol, "Same here. Going offline now");
+    await eventually(async () => !(await page.textContent("#timelines"))!.includes("missing"));
+    await sleep(PROBE_WAIT_MS);
     carol.setFaults({ rules: [{ kind: "loss", rate: 1 }] });
-    await say(alice, "Carol, are you still there?");
-    await say(bob, "She cannot hear you");
-    await say(alice, "She will read all this later");
-    await eventually(async () => (await page.textContent("#timelines thead"))!.endsWith("lacks 3"));
+    await send(alice, "Carol, are you still there?");
+    await send(bob, "She is disconnected");
+    await send(alice, "She will catch up later");
+    await eventually(async () =>
+      (await page.textContent("#timelines thead"))!.includes("unreachable"),
+    );
     await page.screenshot({ path });
   } finally {
     await page.close();

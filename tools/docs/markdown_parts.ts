@@ -1,33 +1,32 @@
 /**
- * Parts of a page that a command makes: tables, and the place between two marks where they stand.
+ * Helpers for the generated sections of Markdown pages.
  *
  * @module
  */
 
 export function markdownTable(
-  head: readonly string[],
+  header: readonly string[],
   rows: readonly (readonly string[])[],
 ): string {
-  return [lineOf(head), `|${"---|".repeat(head.length)}`, ...rows.map(lineOf)].join("\n");
+  return [formatRow(header), `|${"---|".repeat(header.length)}`, ...rows.map(formatRow)].join("\n");
 }
 
-function lineOf(cells: readonly string[]): string {
+function formatRow(cells: readonly string[]): string {
   return `| ${cells.join(" | ")} |`;
 }
 
 /**
- * `page` with `text` between the marks of `command`.
+ * Returns `page` with the section between the begin and end markers of `command` replaced by
+ * `text`.
  *
- * @throws Error when the marks are not there.
+ * @throws Error if a marker is missing.
  */
-export function withMadePart(page: string, command: string, text: string): string {
+export function replaceGeneratedSection(page: string, command: string, text: string): string {
   const begin = `<!-- begin: made by ${command} -->`;
   const end = `<!-- end: made by ${command} -->`;
   const [from, to] = [page.indexOf(begin), page.indexOf(end)];
   if (from < 0 || to < from) {
-    throw new Error(
-      `cannot write the tables because the page must have the lines "${begin}" and "${end}"`,
-    );
+    throw new Error(`cannot update tables: missing marker "${begin}" or "${end}"`);
   }
   return `${page.slice(0, from + begin.length)}\n\n${text}\n\n${page.slice(to)}`;
 }

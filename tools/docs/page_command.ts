@@ -1,5 +1,5 @@
 /**
- * What the commands share that measure something and write a page of docs/ with its charts.
+ * Shared command-line handling for the scripts that generate the measurement pages in docs/.
  *
  * @module
  */
@@ -9,6 +9,7 @@ import { parseArgs } from "node:util";
 
 const DOCS = join(import.meta.dirname, "../../docs");
 
+/** Output directory for generated pages and charts. */
 export class PageDirectory {
   readonly #directory: string;
 
@@ -21,7 +22,7 @@ export class PageDirectory {
     writeFileSync(join(this.#directory, name), content);
   }
 
-  /** Changes a page, or the one of docs/ where there is none yet. */
+  /** Rewrites a page. Starts from the copy in docs/ if the output directory has none. */
   update(name: string, change: (page: string) => string): void {
     const page = join(this.#directory, name);
     const before = existsSync(page) ? page : join(DOCS, name);
@@ -30,10 +31,12 @@ export class PageDirectory {
 }
 
 /**
- * Runs `npm run NAME` and sets the exit code: 0 measured, 1 it could not be measured, 2 wrong usage.
+ * Implements `npm run NAME`. Sets the exit code to 0 on success, 1 on failure and 2 on a usage
+ * error.
  *
- * @param about What it measures and writes, as a sentence.
- * @param measure Writes into `folder`; `undefined` means nowhere.
+ * @param about Description for `--help`.
+ * @param measure Runs the measurements. Its `directory` is `undefined` if no files should be
+ *   written.
  */
 export async function pageCommand(
   name: string,
@@ -47,13 +50,13 @@ export async function pageCommand(
     const { quick, help, out } = parseArgs({ options }).values;
     process.exitCode = 1;
     if (help) {
-      process.stdout.write(`npm run ${name} [-- [--quick] [--out FOLDER]]
+      process.stdout.write(`npm run ${name} [-- [--quick] [--out DIR]]
 
 ${about}
-It takes some minutes; the same files come out every time.
+Takes a few minutes. The output is deterministic.
 
-  --quick        measures less: to try, not to quote; writes only where --out says
-  --out FOLDER   writes there and not into docs/
+  --quick        run a small, less accurate subset; writes files only with --out
+  --out DIR      output directory (default: docs/)
 `);
     } else {
       const directory = out ?? (quick ? undefined : DOCS);

@@ -1,5 +1,5 @@
 /**
- * Takes the pictures of pages that the docs show, in a real browser.
+ * Regenerates the screenshots in docs/ with a headless browser.
  *
  * ```sh
  * npm run pictures
@@ -14,13 +14,13 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { eventually } from "../../test/support/eventually.ts";
 import { startChromium } from "../chromium.ts";
-import { pictureChat, pictureRun, pictureSilence } from "./live_pictures.ts";
-import { pictureOfScores } from "./scores_picture.ts";
+import { captureChat, captureRun, captureStatusPages } from "./live_pictures.ts";
+import { captureScores } from "./scores_picture.ts";
 
 interface Picture {
   readonly file: string;
   readonly url: string;
-  /** Which round it shows. */
+  /** Gossip round to seek to before taking the screenshot. */
   readonly round: number;
   readonly height: number;
   readonly isDark?: true;
@@ -51,7 +51,7 @@ try {
       height: 850,
       isDark: true,
     },
-    { file: "report.png", url: pathToFileURL(report).href, round: 3, height: 1690 },
+    { file: "report.png", url: pathToFileURL(report).href, round: 3, height: 1678 },
   ];
   for (const { file, url, round, height, isDark } of pictures) {
     const colorScheme = isDark === undefined ? "light" : "dark";
@@ -62,13 +62,15 @@ try {
     await page.evaluate("document.activeElement.blur()");
     await page.keyboard.press("Home");
     for (let i = 0; i < round; i++) await page.keyboard.press("PageDown");
-    await page.evaluate("new Promise((drawn) => requestAnimationFrame(() => setTimeout(drawn)))");
+    await page.evaluate(
+      "new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve)))",
+    );
     await page.screenshot({ path: join(DOCS, file) });
   }
-  await pictureRun(browser, directory, join(DOCS, "watch.png"));
-  await pictureSilence(browser, DOCS);
-  await pictureChat(browser, join(DOCS, "chat-page.png"));
-  await pictureOfScores(browser);
+  await captureRun(browser, directory, join(DOCS, "watch.png"));
+  await captureStatusPages(browser, DOCS);
+  await captureChat(browser, join(DOCS, "chat-page.png"));
+  await captureScores(browser);
 } finally {
   await browser.close();
   rmSync(directory, { recursive: true, force: true });

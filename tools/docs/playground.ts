@@ -1,5 +1,5 @@
 /**
- * Writes docs/playground.html; with `--check` it only says whether it is current.
+ * Builds docs/playground.html. With `--check`, only verifies that the file is up to date.
  *
  * ```sh
  * npm run playground
@@ -9,30 +9,22 @@
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { build } from "rolldown";
 import { playgroundPage } from "../../coordinator/simulator/playground/page.ts";
+import { bundleScript } from "../../coordinator/ui/web/page_script.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
 const FILE = join(ROOT, "docs/playground.html");
 
-/** Node's checksum, which is all that the simulator needs of Node. */
-const INSTEAD_OF_NODE = {
+/** Browser replacements for Node modules. The simulator only needs the checksum from node:zlib. */
+const NODE_SHIMS = {
   "node:zlib": join(ROOT, "coordinator/simulator/playground/browser_zlib.ts"),
 };
 
-/** Without comments and long names, so that it changes only when the program does. */
-async function bundled(entry: string): Promise<string> {
-  const { output } = await build({
-    input: join(ROOT, "coordinator/simulator/playground", entry),
-    platform: "browser",
-    resolve: { alias: INSTEAD_OF_NODE },
-    write: false,
-    output: { format: "iife", minify: true },
-  });
-  return output[0].code;
+function bundle(entry: string): Promise<string> {
+  return bundleScript(join(ROOT, "coordinator/simulator/playground", entry), NODE_SHIMS);
 }
 
-const page = playgroundPage(await bundled("main.ts"), await bundled("simulator.ts"));
+const page = playgroundPage(await bundle("main.ts"), await bundle("simulator.ts"));
 if (!process.argv.includes("--check")) writeFileSync(FILE, page);
 else if (readFileSync(FILE, "utf8") !== page) {
   console.error("docs/playground.html is out of date: run npm run playground");

@@ -1,13 +1,13 @@
 /**
- * `npm run reconciliation`: measures what every strategy costs and makes the chart and the tables of
- * docs/reconciliation.md. The same files come out every time, to the byte.
+ * `npm run reconciliation`: measures the cost of each strategy and regenerates the chart and tables
+ * of docs/reconciliation.md. The output is deterministic.
  *
  * @module
  */
 import {
   FULL_PLAN,
   QUICK_PLAN,
-  reconciliationFindings,
+  measureStrategies,
 } from "../reconciliation/reconciliation_table.ts";
 import { pageCommand } from "./page_command.ts";
 import {
@@ -16,13 +16,12 @@ import {
   withReconciliationTables,
 } from "./reconciliation_page.ts";
 
-const ABOUT = `Measures how many bytes and round trips two replicas need until neither lacks anything, with every
-strategy, for docs/reconciliation.md.`;
+const ABOUT = `Measure the bytes and round trips of each reconciliation strategy for docs/reconciliation.md.`;
 
 await pageCommand("reconciliation", ABOUT, (quick, directory) => {
   const plan = quick ? QUICK_PLAN : FULL_PLAN;
-  const findings = [...reconciliationFindings(plan, (step) => process.stderr.write(`${step}\n`))];
-  process.stdout.write(`${reconciliationTables(findings)}\n`);
-  directory?.write("reconciliation.svg", reconciliationChart(findings));
-  directory?.update("reconciliation.md", (page) => withReconciliationTables(page, findings));
+  const results = [...measureStrategies(plan, (step) => process.stderr.write(`${step}\n`))];
+  process.stdout.write(`${reconciliationTables(results)}\n`);
+  directory?.write("reconciliation.svg", reconciliationChart(results));
+  directory?.update("reconciliation.md", (page) => withReconciliationTables(page, results));
 });

@@ -1,43 +1,50 @@
 /**
- * The chart and the tables of docs/reconciliation.md, from what was measured.
+ * Formats measurements as the chart and tables of docs/reconciliation.md.
  *
  * @module
  */
-import { FLOOR_BYTES_EACH } from "../reconciliation/reconciliation.ts";
-import type { Finding } from "../reconciliation/reconciliation_table.ts";
+import { LOWER_BOUND_BYTES_PER_DIFFERENCE } from "../reconciliation/reconciliation.ts";
+import type { StrategyCost } from "../reconciliation/reconciliation_table.ts";
 import { STRATEGY_NAMES, type StrategyName } from "../../robots/reconcile/strategy.ts";
-import { markdownTable, withMadePart } from "./markdown_parts.ts";
+import { markdownTable, replaceGeneratedSection } from "./markdown_parts.ts";
 import { type Axis, type Panel, plotSvg, type Series } from "./plot.ts";
 
-/** The chart does not show no difference at all: there is no 0 on a logarithmic axis. */
+/** The chart omits the case of zero differences, which a logarithmic axis cannot show. */
 const DIFFERENCES_MIN = 10;
 const BYTES_MIN = 10;
 const BYTES_MAX = 1e9;
 
-const FLOOR = STRATEGY_NAMES.length;
+const LOWER_BOUND_COLOR = STRATEGY_NAMES.length;
 
-export function reconciliationChart(findings: readonly Finding[]): string {
-  const most = Math.max(...findings.map(({ differences }) => differences));
+export function reconciliationChart(results: readonly StrategyCost[]): string {
+  const differencesMax = Math.max(...results.map(({ differences }) => differences));
   return plotSvg({
-    title: "Bytes besides the missing entries, against how many entries differ, for every strategy",
-    colors: [...STRATEGY_NAMES.map(inWords), `floor: ${FLOOR_BYTES_EACH} bytes a difference`],
-    styles: [
-      ["line", "all bytes but the missing entries themselves"],
-      ["rings", "auto, which lies upon what it chose"],
+    title: "Overhead in bytes versus number of differing entries, by strategy",
+    colors: [
+      ...STRATEGY_NAMES.map(strategyLabel),
+      `lower bound: ${LOWER_BOUND_BYTES_PER_DIFFERENCE} bytes per difference`,
     ],
-    panels: sizesOf(findings).map((entries): Panel => {
-      const largest = differencesOf(findings, entries).at(-1)!;
+    styles: [
+      ["line", "total bytes, excluding the missing entries"],
+      ["rings", "auto (overlaps the strategy it selected)"],
+    ],
+    panels: sizesOf(results).map((entries): Panel => {
+      const largest = differencesOf(results, entries).at(-1)!;
       return {
         title: `two replicas of ${entries.toLocaleString("en")} entries`,
-        x: decades("entries that differ", DIFFERENCES_MIN, most),
-        y: decades("bytes", BYTES_MIN, BYTES_MAX),
+        x: logAxis("differing entries", DIFFERENCES_MIN, differencesMax),
+        y: logAxis("overhead (bytes)", BYTES_MIN, BYTES_MAX),
         series: [
-          // The last one is drawn on top.
-          ...STRATEGY_NAMES.toReversed().flatMap((strategy) => course(findings, entries, strategy)),
+          // Reverse the order so that the first strategy is drawn on top.
+          ...STRATEGY_NAMES.toReversed().flatMap((strategy) =>
+            strategySeries(results, entries, strategy),
+          ),
           {
-            color: FLOOR,
+            color: LOWER_BOUND_COLOR,
             style: "dashed",
-            points: [DIFFERENCES_MIN, largest].map((d) => [d, d * FLOOR_BYTES_EACH] as const),
+            points: [DIFFERENCES_MIN, largest].map(
+              (d) => [d, d * LOWER_BOUND_BYTES_PER_DIFFERENCE] as const,
+            ),
           },
         ],
       };
@@ -45,46 +52,52 @@ export function reconciliationChart(findings: readonly Finding[]): string {
   });
 }
 
-export function withReconciliationTables(page: string, findings: readonly Finding[]): string {
-  return withMadePart(page, "npm run reconciliation", reconciliationTables(findings));
+export function withReconciliationTables(page: string, results: readonly StrategyCost[]): string {
+  return replaceGeneratedSection(page, "npm run reconciliation", reconciliationTables(results));
 }
 
-/** For each size a table of bytes and one of round trips, as Markdown. */
-export function reconciliationTables(findings: readonly Finding[]): string {
-  return sizesOf(findings)
+/** Returns two Markdown tables for each replica size: overhead and round trips. */
+export function reconciliationTables(results: readonly StrategyCost[]): string {
+  return sizesOf(results)
     .flatMap((entries) => [
       `### ${entries.toLocaleString("en")} entries`,
-      tableOf(findings, entries, "bytes besides the missing entries", (finding) =>
-        finding.overheadBytes.toLocaleString("en"),
+      tableOf(results, entries, "bytes of overhead", (result) =>
+        result.overheadBytes.toLocaleString("en"),
       ),
-      tableOf(findings, entries, "round trips", ({ trips }) => String(trips)),
+      tableOf(results, entries, "round trips", ({ trips }) => String(trips)),
     ])
     .join("\n\n");
 }
 
 function tableOf(
-  findings: readonly Finding[],
+  results: readonly StrategyCost[],
   entries: number,
-  figure: string,
-  written: (finding: Finding) => string,
+  metric: string,
+  formatCell: (result: StrategyCost) => string,
 ): string {
-  const rows = differencesOf(findings, entries).map((differences) => [
+  const rows = differencesOf(results, entries).map((differences) => [
     differences.toLocaleString("en"),
-    ...(figure.startsWith("bytes") ? [(differences * FLOOR_BYTES_EACH).toLocaleString("en")] : []),
+    ...(metric.startsWith("bytes")
+      ? [(differences * LOWER_BOUND_BYTES_PER_DIFFERENCE).toLocaleString("en")]
+      : []),
     ...STRATEGY_NAMES.map((strategy) =>
-      written(findingOf(findings, entries, differences, strategy)),
+      formatCell(findResult(results, entries, differences, strategy)),
     ),
   ]);
-  const floor = figure.startsWith("bytes") ? ["floor"] : [];
-  return markdownTable([`d: ${figure}`, ...floor, ...STRATEGY_NAMES.map(inWords)], rows);
+  const lowerBound = metric.startsWith("bytes") ? ["lower bound"] : [];
+  return markdownTable([`d: ${metric}`, ...lowerBound, ...STRATEGY_NAMES.map(strategyLabel)], rows);
 }
 
-function course(findings: readonly Finding[], entries: number, strategy: StrategyName): Series[] {
+function strategySeries(
+  results: readonly StrategyCost[],
+  entries: number,
+  strategy: StrategyName,
+): Series[] {
   const color = STRATEGY_NAMES.indexOf(strategy);
-  const points = differencesOf(findings, entries)
+  const points = differencesOf(results, entries)
     .filter((differences) => differences >= DIFFERENCES_MIN)
     .map((differences) => {
-      const { overheadBytes } = findingOf(findings, entries, differences, strategy);
+      const { overheadBytes } = findResult(results, entries, differences, strategy);
       return [differences, Math.max(BYTES_MIN, overheadBytes)] as const;
     });
   if (strategy === "auto") return [{ color, style: "rings", points }];
@@ -94,42 +107,42 @@ function course(findings: readonly Finding[], entries: number, strategy: Strateg
   ];
 }
 
-function findingOf(
-  findings: readonly Finding[],
+function findResult(
+  results: readonly StrategyCost[],
   entries: number,
   differences: number,
   strategy: StrategyName,
-): Finding {
-  return findings.find(
-    (finding) =>
-      finding.entries === entries &&
-      finding.differences === differences &&
-      finding.strategy === strategy,
+): StrategyCost {
+  return results.find(
+    (result) =>
+      result.entries === entries &&
+      result.differences === differences &&
+      result.strategy === strategy,
   )!;
 }
 
-function sizesOf(findings: readonly Finding[]): number[] {
-  return [...new Set(findings.map(({ entries }) => entries))];
+function sizesOf(results: readonly StrategyCost[]): number[] {
+  return [...new Set(results.map(({ entries }) => entries))];
 }
 
-function differencesOf(findings: readonly Finding[], entries: number): number[] {
-  const mine = findings.filter((finding) => finding.entries === entries);
-  return [...new Set(mine.map(({ differences }) => differences))];
+function differencesOf(results: readonly StrategyCost[], entries: number): number[] {
+  const matching = results.filter((result) => result.entries === entries);
+  return [...new Set(matching.map(({ differences }) => differences))];
 }
 
-function inWords(strategy: StrategyName): string {
+function strategyLabel(strategy: StrategyName): string {
   return strategy.replaceAll("_", " ");
 }
 
-/** A logarithmic axis with a tick at every power of ten. */
-function decades(label: string, min: number, max: number): Axis {
+/** Returns a logarithmic axis with a tick at every power of ten. */
+function logAxis(label: string, min: number, max: number): Axis {
   const from = Math.floor(Math.log10(min));
   const to = Math.ceil(Math.log10(max));
   const ticks = Array.from({ length: to - from + 1 }, (_, i) => 10 ** (from + i));
-  return { label, min: ticks[0]!, max: ticks.at(-1)!, ticks, scale: "log", text: inPowers };
+  return { label, min: ticks[0]!, max: ticks.at(-1)!, ticks, scale: "log", tickFormat: formatSi };
 }
 
-function inPowers(tick: number): string {
+function formatSi(tick: number): string {
   if (tick >= 1e9) return `${tick / 1e9}G`;
   if (tick >= 1e6) return `${tick / 1e6}M`;
   return tick >= 1000 ? `${tick / 1000}k` : String(tick);

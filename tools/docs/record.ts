@@ -1,7 +1,6 @@
 /**
- * Makes docs/live.svg, the picture in the README: records a real run in a pseudo terminal.
- *
- * Run it with `node tools/docs/record.ts`; it needs util-linux's `script`.
+ * Records a real run in a pseudoterminal as docs/live.svg, the animation in the README. Run with
+ * `node tools/docs/record.ts`. Requires `script` from util-linux.
  *
  * @module
  */
@@ -13,58 +12,56 @@ import {
   noPseudoTerminal,
   type PseudoTerminal,
 } from "../../test/support/pseudo_terminal.ts";
-import { type Cell, Screen } from "../../test/support/screen.ts";
-import { type Picture, terminalSvg } from "./terminal_svg.ts";
+import { type Cell, Screen } from "../screen.ts";
+import { type TerminalFrame, terminalSvg } from "./terminal_svg.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
 const TARGET = join(import.meta.dirname, "../../docs/live.svg");
 
-const ARGUMENTS = "run --robots 10 --loss 0.3 --kill-every-ms 300 --run demo".split(" ");
+const ARGUMENTS = "run --robots 10 --loss 0.3 --kill-every-ms 1000 --run demo".split(" ");
 
 const COLUMNS = 96;
-/** More than the notes, the live view and the result need: nothing scrolls away. */
+/** Tall enough to show the notices, the live view and the result without scrolling. */
 const ROWS = 45;
 
-/** Enough to see knowledge spread, few enough for a small file. */
-const PICTURES_MAX = 14;
-const PICTURE_MS_MIN = 150;
-const PICTURE_MS_MAX = 900;
-const LAST_PICTURE_MS = 4000;
+/** Balances smooth animation against file size. */
+const FRAMES_MAX = 14;
+const FRAME_MS_MIN = 150;
+const FRAME_MS_MAX = 900;
+const LAST_FRAME_MS = 4000;
 
 interface Snapshot {
   readonly atMs: number;
   readonly rows: Cell[][];
-  /** What must differ for a new picture: the time alone is not worth one. */
+  /** Screen content for deduplication, without the lines that change merely because time passes. */
   readonly key: string;
 }
 
 async function main(): Promise<number> {
   const problem = noPseudoTerminal();
-  if (problem !== undefined) return complain(`cannot record a run: ${problem}`);
+  if (problem !== undefined) return fail(`cannot record a run: ${problem}`);
   const directory = mkdtempSync(join(tmpdir(), "hearsay-record-"));
   try {
     const command = [process.execPath, join(ROOT, "bin/hearsay.mjs"), ...ARGUMENTS];
     const env = { HEARSAY_REDIS_PRIVATE: "1" };
     const terminal = inTerminal(command, { columns: COLUMNS, rows: ROWS, cwd: directory, env });
     const code = await terminal.ended;
-    if (code !== 0) return complain(`cannot use the run: it ended with exit code ${code}`);
-    const snapshots = watch(terminal);
-    const pictures = choose(snapshots);
-    const title = `npx hearsay ${ARGUMENTS.join(" ")}`;
-    const rows = Math.max(...pictures.map(heightOf));
-    const svg = terminalSvg(pictures, { title, columns: COLUMNS, rows });
+    if (code !== 0) return fail(`the run exited with code ${code}`);
+    const snapshots = takeSnapshots(terminal);
+    const frames = selectFrames(snapshots);
+    const title = `hearsay ${ARGUMENTS.join(" ")}`;
+    const rows = Math.max(...frames.map(heightOf));
+    const svg = terminalSvg(frames, { title, columns: COLUMNS, rows });
     writeFileSync(TARGET, svg);
-    console.log(
-      `${TARGET}: ${pictures.length} of ${snapshots.length} pictures, ${svg.length} bytes`,
-    );
+    console.log(`${TARGET}: ${frames.length} of ${snapshots.length} frames, ${svg.length} bytes`);
     return 0;
   } finally {
     rmSync(directory, { recursive: true, force: true });
   }
 }
 
-/** What was on the screen after each update, and at the end. */
-function watch({ chunks }: PseudoTerminal): Snapshot[] {
+/** Replays the terminal output and snapshots the screen after each update and at the end. */
+function takeSnapshots({ chunks }: PseudoTerminal): Snapshot[] {
   const screen = new Screen(COLUMNS, ROWS);
   const snapshots: Snapshot[] = [];
   let atMs = 0;
@@ -85,29 +82,32 @@ function watch({ chunks }: PseudoTerminal): Snapshot[] {
   return snapshots;
 }
 
-/** Rows without the empty ones at the end. */
-function heightOf({ rows }: Picture): number {
+/** Returns the number of rows, excluding trailing blank rows. */
+function heightOf({ rows }: TerminalFrame): number {
   return rows.findLastIndex((row) => row.some(({ character }) => character !== " ")) + 1;
 }
 
-/** Pictures evenly spread over the snapshots, each with its real duration. */
-function choose(drawn: readonly Snapshot[]): Picture[] {
-  const count = Math.min(PICTURES_MAX, drawn.length);
-  const chosen = drawn.filter((_, i) => i === 0 || isStep(i, count - 1, drawn.length - 1));
+/** Selects evenly spaced snapshots as frames and clamps their recorded durations. */
+function selectFrames(snapshots: readonly Snapshot[]): TerminalFrame[] {
+  const count = Math.min(FRAMES_MAX, snapshots.length);
+  const chosen = snapshots.filter((_, i) => i === 0 || isStep(i, count - 1, snapshots.length - 1));
   return chosen.map(({ rows, atMs }, i) => {
     const next = chosen[i + 1];
-    if (next === undefined) return { rows, durationMs: LAST_PICTURE_MS };
-    const lastedMs = Math.round(next.atMs - atMs);
-    return { rows, durationMs: Math.min(PICTURE_MS_MAX, Math.max(PICTURE_MS_MIN, lastedMs)) };
+    if (next === undefined) return { rows, durationMs: LAST_FRAME_MS };
+    const elapsedMs = Math.round(next.atMs - atMs);
+    return { rows, durationMs: Math.min(FRAME_MS_MAX, Math.max(FRAME_MS_MIN, elapsedMs)) };
   });
 }
 
-/** Whether one of `steps` equal steps from 0 to `end` ends at `i`. */
+/**
+ * Returns whether index `i` is a boundary when the range 0 to `end` is split into `steps` equal
+ * parts.
+ */
 function isStep(i: number, steps: number, end: number): boolean {
   return Math.floor((i * steps) / end) > Math.floor(((i - 1) * steps) / end);
 }
 
-function complain(problem: string): number {
+function fail(problem: string): number {
   console.error(`record: ${problem}`);
   return 1;
 }

@@ -1,7 +1,6 @@
 /**
- * Makes docs/chat.svg: records two people who chat in pseudo terminals while their network fails.
- *
- * Run it with `node tools/docs/record_chat.ts`; it needs util-linux's `script`.
+ * Records two chat clients on a faulty network as docs/chat.svg. Run with
+ * `node tools/docs/record_chat.ts`. Requires `script` from util-linux.
  *
  * @module
  */
@@ -11,8 +10,8 @@ import { sleep } from "../../robots/platform/deadline.ts";
 import { eventually } from "../../test/support/eventually.ts";
 import { freePorts } from "../../test/support/free_ports.ts";
 import { inTerminal, type PseudoTerminal } from "../../test/support/pseudo_terminal.ts";
-import { type Cell, Screen } from "../../test/support/screen.ts";
-import { type Picture, terminalSvg } from "./terminal_svg.ts";
+import { type Cell, Screen } from "../screen.ts";
+import { type TerminalFrame, terminalSvg } from "./terminal_svg.ts";
 
 const TARGET = join(import.meta.dirname, "../../docs/chat.svg");
 const HEARSAY = join(import.meta.dirname, "../../bin/hearsay.mjs");
@@ -22,15 +21,15 @@ const ROWS = 20;
 const SPACE: Cell = { character: " ", style: "" };
 const LINE: Cell = { character: "|", style: "2" };
 
-/** Between two looks at the screens. */
-const LOOK_MS = 50;
-const LAST_PICTURE_MS = 5000;
-const READABLE_MS = 1200;
+/** Interval between screen captures. */
+const CAPTURE_INTERVAL_MS = 50;
+const LAST_FRAME_MS = 5000;
+const GAP_FRAME_MS_MIN = 1200;
 
-/** A slow and bad network, so that one can see what happens. */
+/** A slow, lossy network makes gaps and their repair visible. */
 const FAULTS = ["--loss", "0.5", "--duplicate", "0.2", "--delay-ms", "100"];
 
-class Person {
+class ChatClient {
   readonly screen = new Screen(COLUMNS, ROWS);
   readonly terminal: PseudoTerminal;
   #read = 0;
@@ -40,20 +39,20 @@ class Person {
     this.terminal = inTerminal(command, { columns: COLUMNS, rows: ROWS });
   }
 
-  look(): readonly Cell[][] {
+  readScreen(): readonly Cell[][] {
     const { chunks } = this.terminal;
     for (; this.#read < chunks.length; this.#read++) this.screen.write(chunks[this.#read]!.text);
     return this.screen.cells;
   }
 
-  sees(text: string): Promise<void> {
+  waitForText(text: string): Promise<void> {
     return eventually(() => {
-      this.look();
+      this.readScreen();
       return this.screen.lines.some((line) => line.includes(text));
     });
   }
 
-  /** As a person does, if a quick one. */
+  /** Types a line one key at a time, then presses Enter. */
   async type(line: string): Promise<void> {
     for (const key of line) {
       this.terminal.type(key);
@@ -65,62 +64,58 @@ class Person {
 }
 
 const [one, two] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`) as [string, string];
-const alice = new Person("--as", "alice", "--bind", one, "--peer", two);
-const bob = new Person("--as", "bob", "--bind", two, "--peer", one);
-await Promise.all([alice.sees("bob          has joined"), bob.sees("alice        has joined")]);
+const alice = new ChatClient("--as", "alice", "--bind", one, "--peer", two);
+const bob = new ChatClient("--as", "bob", "--bind", two, "--peer", one);
+await Promise.all([
+  alice.waitForText("bob          has joined"),
+  bob.waitForText("alice        has joined"),
+]);
 
-const pictures: { rows: Cell[][]; atMs: number }[] = [];
-const camera = setInterval(() => {
-  const [left, right] = [alice.look(), bob.look()];
+const snapshots: { rows: Cell[][]; atMs: number }[] = [];
+const captureTimer = setInterval(() => {
+  const [left, right] = [alice.readScreen(), bob.readScreen()];
   const rows = left.map((row, i) => [...row, SPACE, LINE, ...right[i]!]);
-  const isSame = JSON.stringify(rows) === JSON.stringify(pictures.at(-1)?.rows);
-  if (!isSame) pictures.push({ rows, atMs: performance.now() });
-}, LOOK_MS);
+  const isSame = JSON.stringify(rows) === JSON.stringify(snapshots.at(-1)?.rows);
+  if (!isSame) snapshots.push({ rows, atMs: performance.now() });
+}, CAPTURE_INTERVAL_MS);
 
 await alice.type("did you hear about gossip?");
-await bob.sees("about gossip?");
+await bob.waitForText("about gossip?");
 await bob.type("no, tell me");
-await alice.sees("tell me");
-for (const line of [
-  "it goes like this:",
-  "everybody",
-  "tells",
-  "somebody",
-  "who tells",
-  "others",
-]) {
+await alice.waitForText("tell me");
+for (const line of ["it goes like this:", "everyone", "tells", "someone", "who tells", "others"]) {
   alice.terminal.type(`${line}\r`);
   await sleep(100);
 }
-await bob.sees("others");
+await bob.waitForText("others");
 await sleep(1000);
 await bob.type("/partition");
-await bob.sees("cut off from everybody");
-await alice.type("so in the end everybody knows");
+await bob.waitForText("partitioned from all peers");
+await alice.type("so in the end everyone knows");
 await alice.type("are you still there?");
 await bob.type("hello? alice?");
 await sleep(1500);
 await bob.type("/heal");
-await Promise.all([bob.sees("still there?"), alice.sees("hello? alice?")]);
-await bob.type("now I have heard it all");
-await alice.sees("heard it all");
-await Promise.all([alice, bob].map((person) => person.sees("stable: nothing is missing")));
+await Promise.all([bob.waitForText("still there?"), alice.waitForText("hello? alice?")]);
+await bob.type("back online, all caught up");
+await alice.waitForText("all caught up");
+await Promise.all([alice, bob].map((client) => client.waitForText("stable: no known gaps")));
 await sleep(500);
-clearInterval(camera);
-for (const person of [alice, bob]) person.terminal.type("/quit\r");
+clearInterval(captureTimer);
+for (const client of [alice, bob]) client.terminal.type("/quit\r");
 await Promise.all([alice.terminal.ended, bob.terminal.ended]);
 
-const shown: Picture[] = pictures.map(({ rows, atMs }, i) => {
-  const next = pictures[i + 1];
-  const lastedMs = next === undefined ? LAST_PICTURE_MS : Math.round(next.atMs - atMs);
-  // What is missing is mostly there before one can read that.
-  const isRare = rows.some((row) => textOf(row).includes("missing here"));
-  return { rows, durationMs: isRare ? Math.max(lastedMs, READABLE_MS) : lastedMs };
+const frames: TerminalFrame[] = snapshots.map(({ rows, atMs }, i) => {
+  const next = snapshots[i + 1];
+  const elapsedMs = next === undefined ? LAST_FRAME_MS : Math.round(next.atMs - atMs);
+  // Gaps are usually repaired too quickly to see, so hold the frames that show one.
+  const showsGap = rows.some((row) => textOf(row).includes("missing here"));
+  return { rows, durationMs: showsGap ? Math.max(elapsedMs, GAP_FRAME_MS_MIN) : elapsedMs };
 });
-const title = "hearsay chat --as alice, and hearsay chat --as bob, with half of all datagrams lost";
-const svg = terminalSvg(shown, { title, columns: 2 * COLUMNS + 2, rows: ROWS });
+const title = "hearsay chat --as alice and hearsay chat --as bob (50% packet loss)";
+const svg = terminalSvg(frames, { title, columns: 2 * COLUMNS + 2, rows: ROWS });
 writeFileSync(TARGET, svg);
-console.log(`${TARGET}: ${shown.length} pictures, ${svg.length} bytes`);
+console.log(`${TARGET}: ${frames.length} frames, ${svg.length} bytes`);
 
 function textOf(row: readonly Cell[]): string {
   return row.map(({ character }) => character).join("");

@@ -1,11 +1,11 @@
 /**
- * The picture of `docs/scores.md`: a leaderboard that three nodes share.
+ * Takes the screenshot for docs/scores.md: a leaderboard replicated across three nodes.
  *
  * @module
  */
 import { join } from "node:path";
+import type { Browser } from "playwright-core";
 import { ScoresServer } from "../../apps/scores/server.ts";
-import type { Chromium } from "../chromium.ts";
 import { eventually } from "../../test/support/eventually.ts";
 
 const PLAYERS =
@@ -13,7 +13,7 @@ const PLAYERS =
     " ",
   );
 
-export async function pictureOfScores(browser: Chromium): Promise<void> {
+export async function captureScores(browser: Browser): Promise<void> {
   const nodes: ScoresServer[] = [];
   for (const id of ["node1", "node2", "node3"]) {
     const peers = nodes.map(({ url }) => url.slice(0, -1));
@@ -26,7 +26,7 @@ export async function pictureOfScores(browser: Chromium): Promise<void> {
     const update = `${nodes[i % 3]!.url}update?playerId=${encodeURIComponent(name)}&score=${score}`;
     await fetch(update, { method: "POST" });
   }
-  const page = await browser.newPage({ viewport: { width: 1200, height: 720 } });
+  const page = await browser.newPage({ viewport: { width: 1200, height: 695 } });
   await page.goto(nodes[0]!.url);
   await page.fill("#player", "Lena");
   await eventually(async () => (await page.textContent("#players .me")) !== null);

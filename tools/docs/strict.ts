@@ -1,5 +1,6 @@
 /**
- * `npm run strict`: writes docs/strict.md, each recorded history that strict judges otherwise than compat.
+ * `npm run strict`: regenerates docs/strict.md, which lists the recorded histories on which strict
+ * and compat mode disagree.
  *
  * @module
  */

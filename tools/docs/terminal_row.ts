@@ -1,20 +1,21 @@
 /**
- * One row of a terminal as SVG. Block characters become shapes, so that bars look the same in every
- * font; text is stretched to its columns, so that they align in every font.
+ * Renders one terminal row as SVG. To look the same in any font, block characters are drawn as
+ * shapes and text is stretched to fit its columns.
  *
  * @module
  */
-import type { Cell } from "../../test/support/screen.ts";
+import type { Cell } from "../screen.ts";
 import { attributesOf, CELL_HEIGHT, CELL_WIDTH, THEME } from "./terminal_theme.ts";
+import { escapeXml } from "../../coordinator/ui/web/html.ts";
 
-const PARTS = Array.from("▏▎▍▌▋▊▉█");
+const WIDTHS = Array.from("▏▎▍▌▋▊▉█");
 const HEIGHTS = Array.from("▁▂▃▄▅▆▇█");
 const TRACK = "░";
 
 const BAR_HEIGHT = 11;
 const BASELINE = 14;
 
-/** Cells next to each other that are drawn in the same way. */
+/** Adjacent cells of the same kind and style. */
 interface Run {
   readonly kind: "text" | "blocks";
   readonly column: number;
@@ -22,7 +23,7 @@ interface Run {
   text: string;
 }
 
-/** Draws `cells` as row number `row`; empty when there is nothing to see. */
+/** Renders `cells` at row index `row`. Returns an empty string for a blank row. */
 export function drawRow(cells: readonly Cell[], row: number): string {
   const top = row * CELL_HEIGHT;
   const runs = runsOf(cells);
@@ -34,12 +35,12 @@ export function drawRow(cells: readonly Cell[], row: number): string {
 function runsOf(cells: readonly Cell[]): Run[] {
   const runs: Run[] = [];
   cells.forEach(({ character, style }, column) => {
-    const block = character === TRACK || PARTS.includes(character) || HEIGHTS.includes(character);
+    const block = character === TRACK || WIDTHS.includes(character) || HEIGHTS.includes(character);
     const kind = block ? "blocks" : "text";
     const last = runs.at(-1);
-    // A bar's filled and empty cells differ in style and are one shape.
-    const together = last?.kind === kind && (block || last.style === style);
-    if (together) last.text += character;
+    // The filled and empty cells of a bar form one shape even though their styles differ.
+    const extendsRun = last?.kind === kind && (block || last.style === style);
+    if (extendsRun) last.text += character;
     else runs.push({ kind, column, style, text: character });
   });
   return runs;
@@ -48,9 +49,9 @@ function runsOf(cells: readonly Cell[]): Run[] {
 function drawText({ column, style, text }: Run, top: number): string {
   const attributes = attributesOf(style);
   return Array.from(text.matchAll(/\S+(?: \S+)*/g), (match) => {
-    const x = number((column + match.index) * CELL_WIDTH);
-    const length = number(match[0].length * CELL_WIDTH);
-    return `<text x="${x}" y="${top + BASELINE}" textLength="${length}" lengthAdjust="spacingAndGlyphs"${attributes}>${escaped(match[0])}</text>`;
+    const x = formatNumber((column + match.index) * CELL_WIDTH);
+    const length = formatNumber(match[0].length * CELL_WIDTH);
+    return `<text x="${x}" y="${top + BASELINE}" textLength="${length}" lengthAdjust="spacingAndGlyphs"${attributes}>${escapeXml(match[0])}</text>`;
   }).join("");
 }
 
@@ -62,28 +63,24 @@ function drawBlocks(run: Run, top: number): string {
 }
 
 function drawSparkline({ column, style, text }: Run, top: number): string {
-  const width = number(CELL_WIDTH - 1.4);
+  const width = formatNumber(CELL_WIDTH - 1.4);
   const bars = Array.from(text, (character, i) => {
     const height = (1 + HEIGHTS.indexOf(character)) * 1.75;
-    const x = number((column + i) * CELL_WIDTH);
-    return `M${x} ${number(top + BASELINE + 1 - height)}h${width}v${height}h-${width}z`;
+    const x = formatNumber((column + i) * CELL_WIDTH);
+    return `M${x} ${formatNumber(top + BASELINE + 1 - height)}h${width}v${height}h-${width}z`;
   });
   return `<path d="${bars.join("")}"${attributesOf(style)}/>`;
 }
 
 function drawBar({ column, style, text }: Run, top: number): string {
   const cells = Array.from(text);
-  const filled = cells.reduce((sum, character) => sum + (PARTS.indexOf(character) + 1) / 8, 0);
-  const place = `x="${number(column * CELL_WIDTH)}" y="${top + 4}" height="${BAR_HEIGHT}" rx="2"`;
-  const track = `<rect ${place} width="${number(cells.length * CELL_WIDTH)}" fill="${THEME.track}"/>`;
+  const filled = cells.reduce((sum, character) => sum + (WIDTHS.indexOf(character) + 1) / 8, 0);
+  const geometry = `x="${formatNumber(column * CELL_WIDTH)}" y="${top + 4}" height="${BAR_HEIGHT}" rx="2"`;
+  const track = `<rect ${geometry} width="${formatNumber(cells.length * CELL_WIDTH)}" fill="${THEME.track}"/>`;
   if (filled === 0) return track;
-  return `${track}<rect ${place} width="${number(filled * CELL_WIDTH)}"${attributesOf(style)}/>`;
+  return `${track}<rect ${geometry} width="${formatNumber(filled * CELL_WIDTH)}"${attributesOf(style)}/>`;
 }
 
-function number(value: number): string {
+function formatNumber(value: number): string {
   return String(Math.round(value * 10) / 10);
-}
-
-function escaped(text: string): string {
-  return text.replaceAll("&", "&amp;").replaceAll("<", "&lt;");
 }

@@ -1,19 +1,20 @@
 /**
- * Pictures of a terminal as one SVG that shows them one after the other: no scripts, so that it
- * also plays where a README is shown. Pure.
+ * Renders terminal frames as an animated SVG. Uses CSS animation because README viewers block
+ * scripts.
  *
  * @module
  */
-import type { Cell } from "../../test/support/screen.ts";
+import type { Cell } from "../screen.ts";
 import { drawRow } from "./terminal_row.ts";
 import { CELL_HEIGHT, CELL_WIDTH, FONT_SIZE, THEME } from "./terminal_theme.ts";
+import { escapeXml } from "../../coordinator/ui/web/html.ts";
 
-export interface Picture {
+export interface TerminalFrame {
   readonly rows: readonly (readonly Cell[])[];
   readonly durationMs: number;
 }
 
-export interface PictureOptions {
+export interface TerminalSvgOptions {
   readonly title: string;
   readonly columns: number;
   readonly rows: number;
@@ -24,27 +25,27 @@ const PADDING = 14;
 const FONTS =
   "ui-monospace,SFMono-Regular,'SF Mono',Menlo,Consolas,'DejaVu Sans Mono','Liberation Mono',monospace";
 
-/** A row that looks the same in the pictures from `first` up to `end`. */
-interface Stretch {
+/** A row that is unchanged from frame `first` to frame `end` (exclusive). */
+interface RowSpan {
   readonly first: number;
   readonly end: number;
   readonly drawn: string;
 }
 
-/** Draws `pictures`. Where nothing moves, the last one is shown. */
-export function terminalSvg(pictures: readonly Picture[], options: PictureOptions): string {
+/** Renders `frames` as a looping animation. Viewers without animation show the last frame. */
+export function terminalSvg(frames: readonly TerminalFrame[], options: TerminalSvgOptions): string {
   const { title, columns, rows } = options;
   const width = Math.ceil(columns * CELL_WIDTH + 2 * PADDING);
   const height = BAR_HEIGHT + rows * CELL_HEIGHT + 2 * PADDING;
-  const stretches = Array.from({ length: rows }, (_, row) => stretchesOf(pictures, row)).flat();
-  const groups = Map.groupBy(stretches, ({ first, end }) => `${first}-${end}`);
+  const spans = Array.from({ length: rows }, (_, row) => rowSpans(frames, row)).flat();
+  const groups = Map.groupBy(spans, ({ first, end }) => `${first}-${end}`);
   const rules: string[] = [];
   const body: string[] = [];
   for (const [name, members] of groups) {
     const { first, end } = members[0]!;
-    const whole = first === 0 && end === pictures.length;
-    if (!whole) rules.push(ruleOf(name, pictures, first, end));
-    const classes = whole ? "" : ` class="s k${name}"`;
+    const isStatic = first === 0 && end === frames.length;
+    if (!isStatic) rules.push(animationCss(name, frames, first, end));
+    const classes = isStatic ? "" : ` class="s k${name}"`;
     body.push(`<g${classes}>${members.map(({ drawn }) => drawn).join("")}</g>`);
   }
   const still = "@media(prefers-reduced-motion:reduce){.s{animation:none!important}}";
@@ -64,38 +65,39 @@ ${body.join("\n")}
 `;
 }
 
-/** Consecutive pictures in which a row looks the same share one drawing of it. */
-function stretchesOf(pictures: readonly Picture[], row: number): Stretch[] {
-  const stretches: Stretch[] = [];
-  pictures.forEach(({ rows }, i) => {
+/** Merges consecutive frames in which a row is unchanged, so that the row is emitted only once. */
+function rowSpans(frames: readonly TerminalFrame[], row: number): RowSpan[] {
+  const spans: RowSpan[] = [];
+  frames.forEach(({ rows }, i) => {
     const drawn = drawRow(rows[row] ?? [], row);
-    const last = stretches.at(-1);
-    if (last?.drawn === drawn) stretches[stretches.length - 1] = { ...last, end: i + 1 };
-    else stretches.push({ first: i, end: i + 1, drawn });
+    const last = spans.at(-1);
+    if (last?.drawn === drawn) spans[spans.length - 1] = { ...last, end: i + 1 };
+    else spans.push({ first: i, end: i + 1, drawn });
   });
-  return stretches.filter(({ drawn }) => drawn !== "");
+  return spans.filter(({ drawn }) => drawn !== "");
 }
 
-/** Shows a group from picture `first` up to picture `end`. */
-function ruleOf(name: string, pictures: readonly Picture[], first: number, end: number): string {
-  const totalMs = sum(pictures);
+/** Returns the CSS that makes a group visible from frame `first` to frame `end` (exclusive). */
+function animationCss(
+  name: string,
+  frames: readonly TerminalFrame[],
+  first: number,
+  end: number,
+): string {
+  const totalMs = totalDurationMs(frames);
   const percent = (count: number): string =>
-    ((sum(pictures.slice(0, count)) / totalMs) * 100).toFixed(2);
-  const last = end === pictures.length;
-  const frames = [
+    ((totalDurationMs(frames.slice(0, count)) / totalMs) * 100).toFixed(2);
+  const last = end === frames.length;
+  const keyframes = [
     ...(first > 0 ? ["0%{visibility:hidden}"] : []),
     `${percent(first)}%{visibility:visible}`,
     last ? "100%{visibility:visible}" : `${percent(end)}%,100%{visibility:hidden}`,
   ];
   const still = last ? "" : "visibility:hidden;";
   const seconds = (totalMs / 1000).toFixed(1);
-  return `.k${name}{${still}animation:a${name} ${seconds}s step-end infinite}@keyframes a${name}{${frames.join("")}}`;
+  return `.k${name}{${still}animation:a${name} ${seconds}s step-end infinite}@keyframes a${name}{${keyframes.join("")}}`;
 }
 
-function sum(pictures: readonly Picture[]): number {
-  return pictures.reduce((total, { durationMs }) => total + durationMs, 0);
-}
-
-function escapeXml(text: string): string {
-  return text.replaceAll("&", "&amp;").replaceAll("<", "&lt;").replaceAll('"', "&quot;");
+function totalDurationMs(frames: readonly TerminalFrame[]): number {
+  return frames.reduce((total, { durationMs }) => total + durationMs, 0);
 }

@@ -1,5 +1,5 @@
 /**
- * Colors and sizes of the terminal in the picture.
+ * Colors and dimensions for terminal recordings.
  *
  * @module
  */

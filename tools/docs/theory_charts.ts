@@ -1,5 +1,5 @@
 /**
- * The charts of the theory page: lines are theory, points are what we measured.
+ * Draws the charts of docs/theory.md. Lines are predictions and points are measurements.
  *
  * @module
  */
@@ -10,71 +10,71 @@ import {
   type Loss,
   LOSS_RATES,
   NO_LOSS,
-  oneRumour,
+  singleRumorTrial,
   type Plan,
   UPDATES_LOST,
 } from "./theory_plan.ts";
-import { courseOf } from "./theory_table.ts";
-import { type Findings, type Measured, type Trial, trialKey } from "./theory_trials.ts";
+import { predictSpread } from "./theory_table.ts";
+import { type TrialResults, type TrialResult, type Trial, trialKey } from "./theory_trials.ts";
 
-/** Robots at which lines over n are computed: so many for each power of ten. */
-const POINTS_A_DECADE = 8;
+/** Number of samples per power of ten for curves plotted against the robot count. */
+const POINTS_PER_DECADE = 8;
 
 const LOSS_STEPS = 25;
 
-type Figure = keyof Measured;
+type Metric = keyof TrialResult;
 
-/** The files of the page by name. */
-export function chartFiles(plan: Plan, findings: Findings): Map<string, string> {
+/** Returns the SVG charts, keyed by file name. */
+export function chartFiles(plan: Plan, results: TrialResults): Map<string, string> {
   return new Map([
-    ["theory-rounds.svg", plotSvg(roundsChart(plan, findings))],
-    ["theory-loss.svg", plotSvg(lossChart(plan, findings))],
-    ["theory-payload.svg", plotSvg(payloadChart(plan, findings))],
+    ["theory-rounds.svg", plotSvg(roundsChart(plan, results))],
+    ["theory-loss.svg", plotSvg(lossChart(plan, results))],
+    ["theory-payload.svg", plotSvg(payloadChart(plan, results))],
   ]);
 }
 
 const STYLES: Chart["styles"] = [
-  ["line", "theory, expected"],
-  ["dots", "ours, synchronous rounds"],
-  ["rings", "our robots as they run"],
+  ["line", "predicted"],
+  ["dots", "measured, synchronous"],
+  ["rings", "measured, asynchronous"],
 ];
 
-function roundsChart(plan: Plan, findings: Findings): Chart {
+function roundsChart(plan: Plan, results: TrialResults): Chart {
   const panel = (title: string, loss: Loss, max: number): Panel => ({
     title,
     x: robotsAxis(plan),
-    y: axis("rounds until everybody knows", max, max / 6),
+    y: axis("rounds to converge", max, max / 6),
     series: EXCHANGES.flatMap((exchange, color) => [
-      overRobots(plan, color, "line", (robots) => courseOf(robots, exchange, loss).rounds),
-      ...points(plan, findings, color, exchange, loss, "rounds"),
+      curveByRobots(plan, color, "line", (robots) => predictSpread(robots, exchange, loss).rounds),
+      ...points(plan, results, color, exchange, loss, "rounds"),
     ]),
   });
   return {
-    title: "Rounds until everybody knows a rumour, against the number of robots: theory and ours",
+    title: "Predicted and measured rounds to converge versus number of robots",
     colors: EXCHANGES,
     styles: STYLES,
     panels: [
       panel("no loss", NO_LOSS, 60),
-      panel("30 % of messages with words lost", UPDATES_LOST, 60),
+      panel("30% loss of payload messages", UPDATES_LOST, 60),
     ],
   };
 }
 
-function lossChart(plan: Plan, findings: Findings): Chart {
+function lossChart(plan: Plan, results: TrialResults): Chart {
   const robots = plan.lossRobots;
   const panel = (title: string, lossOf: Loss["lossOf"], max: number): Panel => ({
     title,
-    x: { ...axis("loss", 0.5, 0.1), text: (tick) => `${Math.round(tick * 100)} %` },
+    x: { ...axis("loss rate", 0.5, 0.1), tickFormat: (tick) => `${Math.round(tick * 100)}%` },
     y: axis(`rounds, ${robots.toLocaleString("en")} robots`, max, max / 6),
     series: EXCHANGES.flatMap((exchange, color): Series[] => {
       const line = Array.from({ length: LOSS_STEPS + 1 }, (_, i) => {
         const loss = (i / LOSS_STEPS) * LOSS_RATES.at(-1)!;
-        return [loss, courseOf(robots, exchange, { loss, lossOf }).rounds] as const;
+        return [loss, predictSpread(robots, exchange, { loss, lossOf }).rounds] as const;
       });
-      const measured = (world: Trial["world"]): Series["points"] =>
+      const measured = (model: Trial["model"]): Series["points"] =>
         LOSS_RATES.map((loss) => {
-          const trial = oneRumour(world, robots, exchange, { loss, lossOf });
-          return [loss, found(findings, trial).rounds];
+          const trial = singleRumorTrial(model, robots, exchange, { loss, lossOf });
+          return [loss, resultOf(results, trial).rounds];
         });
       return [
         { color, style: "line", points: line },
@@ -84,73 +84,80 @@ function lossChart(plan: Plan, findings: Findings): Chart {
     }),
   });
   return {
-    title: "Rounds until everybody knows a rumour, against loss: theory and ours",
+    title: "Predicted and measured rounds to converge versus loss rate",
     colors: EXCHANGES,
     styles: STYLES,
     panels: [
-      panel("messages with words are lost", "updates", 60),
-      panel("every message may be lost", "messages", 180),
+      panel("loss of payload messages only", "updates", 60),
+      panel("loss of any message", "messages", 180),
     ],
   };
 }
 
-function payloadChart(plan: Plan, findings: Findings): Chart {
+function payloadChart(plan: Plan, results: TrialResults): Chart {
   const panel = (title: string, loss: Loss): Panel => ({
     title,
     x: robotsAxis(plan),
     y: {
-      label: "messages with the rumour, a robot",
+      label: "payload messages per robot",
       min: 0.8,
       max: 32,
       ticks: [1, 2, 4, 8, 16, 32],
       scale: "log",
     },
     series: EXCHANGES.flatMap((exchange, color) => [
-      overRobots(plan, color, "dashed", (robots) => classicPayloads(robots, exchange, loss.loss)),
-      overRobots(plan, color, "line", (robots) => courseOf(robots, exchange, loss).payloads),
-      ...points(plan, findings, color, exchange, loss, "payloads"),
+      curveByRobots(plan, color, "dashed", (robots) =>
+        classicPayloads(robots, exchange, loss.loss),
+      ),
+      curveByRobots(
+        plan,
+        color,
+        "line",
+        (robots) => predictSpread(robots, exchange, loss).payloads,
+      ),
+      ...points(plan, results, color, exchange, loss, "payloads"),
     ]),
   });
   return {
-    title: "Messages that carry the rumour, for each robot: the classic protocols and ours",
+    title: "Payload messages per robot for the classic protocols and for hearsay",
     colors: EXCHANGES,
     styles: [["dashed", "classic protocol"], ...STYLES],
-    panels: [panel("no loss", NO_LOSS), panel("30 % of messages with words lost", UPDATES_LOST)],
+    panels: [panel("no loss", NO_LOSS), panel("30% loss of payload messages", UPDATES_LOST)],
   };
 }
 
 function points(
   plan: Plan,
-  findings: Findings,
+  results: TrialResults,
   color: number,
   exchange: Exchange,
   loss: Loss,
-  figure: Figure,
+  metric: Metric,
 ): Series[] {
-  return (["rounds", "robots"] as const).map((world) => ({
+  return (["rounds", "robots"] as const).map((model) => ({
     color,
-    style: world === "rounds" ? "dots" : "rings",
-    points: [...plan[world].keys()].map((robots) => {
-      return [robots, found(findings, oneRumour(world, robots, exchange, loss))[figure]];
+    style: model === "rounds" ? "dots" : "rings",
+    points: [...plan[model].keys()].map((robots) => {
+      return [robots, resultOf(results, singleRumorTrial(model, robots, exchange, loss))[metric]];
     }),
   }));
 }
 
-function found(findings: Findings, trial: Trial): Measured {
-  return findings.get(trialKey(trial))!;
+function resultOf(results: TrialResults, trial: Trial): TrialResult {
+  return results.get(trialKey(trial))!;
 }
 
-function overRobots(
+function curveByRobots(
   plan: Plan,
   color: number,
   style: "line" | "dashed",
-  of: (robots: number) => number,
+  predict: (robots: number) => number,
 ): Series {
   const [from, to] = decades(plan);
-  const count = (to - from) * POINTS_A_DECADE;
+  const count = (to - from) * POINTS_PER_DECADE;
   const line = Array.from({ length: count + 1 }, (_, i) => {
-    const robots = Math.round(10 ** (from + i / POINTS_A_DECADE));
-    return [robots, of(robots)] as const;
+    const robots = Math.round(10 ** (from + i / POINTS_PER_DECADE));
+    return [robots, predict(robots)] as const;
   });
   return { color, style, points: line };
 }
@@ -164,7 +171,7 @@ function robotsAxis(plan: Plan): Axis {
     max: ticks.at(-1)! * 1.25,
     ticks,
     scale: "log",
-    text: (tick) => tick.toLocaleString("en"),
+    tickFormat: (tick) => tick.toLocaleString("en"),
   };
 }
 

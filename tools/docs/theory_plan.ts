@@ -1,5 +1,5 @@
 /**
- * The trials of the theory page.
+ * Defines the trials for docs/theory.md.
  *
  * @module
  */
@@ -14,28 +14,33 @@ export interface Loss {
 
 export const NO_LOSS: Loss = { loss: 0, lossOf: "messages" };
 export const UPDATES_LOST: Loss = { loss: 0.3, lossOf: "updates" };
-export const MESSAGES_LOST: Loss = { loss: 0.3, lossOf: "messages" };
+const MESSAGES_LOST: Loss = { loss: 0.3, lossOf: "messages" };
 
-/** For the table and the charts over the number of robots. */
+/** Loss settings for the tables and for the charts by robot count. */
 export const LOSSES: readonly Loss[] = [NO_LOSS, UPDATES_LOST, MESSAGES_LOST];
 
-/** For the chart over loss. */
+/** Loss rates sampled in the loss chart. */
 export const LOSS_RATES: readonly number[] = [0, 0.1, 0.2, 0.3, 0.4, 0.5];
 
-/** For trials with several rumors. */
+/** Word counts for the trials with multiple rumors. */
 export const WORD_COUNTS: readonly number[] = [1, 8, 64, 512];
 
-/** How much is measured. Seeds are odd numbers, so that a median is one of the runs. */
+/**
+ * Cluster sizes and seed counts. Seed counts are odd so that each median is the result of an actual
+ * run.
+ */
 export interface Plan {
-  /** Robots of the charts over n, and runs of each, in synchronous rounds. */
+  /** Maps robot count to seed count for the synchronous model. */
   readonly rounds: ReadonlyMap<number, number>;
+  /** Maps robot count to seed count for the asynchronous model. */
   readonly robots: ReadonlyMap<number, number>;
-  /** Robots of the chart over loss, and of the trials with many words. */
+  /** Robot count for the loss chart. */
   readonly lossRobots: number;
+  /** Robot count for the trials with multiple rumors. */
   readonly wordRobots: number;
 }
 
-/** What docs/theory.md shows: some minutes on two cores. */
+/** The plan used for docs/theory.md. Takes a few minutes on two cores. */
 export const FULL_PLAN: Plan = {
   rounds: new Map([
     [100, 101],
@@ -70,31 +75,31 @@ export const QUICK_PLAN: Plan = {
   wordRobots: 1000,
 };
 
-/** A trial of one rumour; how many seeds it has is the plan's. */
-export function oneRumour(
-  world: Trial["world"],
+/** Creates a trial that spreads a single rumor. */
+export function singleRumorTrial(
+  model: Trial["model"],
   robots: number,
   exchange: Exchange,
   { loss, lossOf }: Loss,
   seeds = 1,
 ): Trial {
-  return { world, robots, words: 1, exchange, loss, lossOf, seeds };
+  return { model, robots, words: 1, exchange, loss, lossOf, seeds };
 }
 
-/** Every trial of a plan, some of them twice. */
+/** Lists the trials of a plan. The list may contain duplicates. */
 export function trialsOf(plan: Plan): Trial[] {
-  return (["rounds", "robots"] as const).flatMap((world) => {
-    const seedsOf = plan[world];
+  return (["rounds", "robots"] as const).flatMap((model) => {
+    const seedsOf = plan[model];
     const overRobots = [...seedsOf].flatMap(([robots, seeds]) =>
       LOSSES.flatMap((loss) =>
-        EXCHANGES.map((exchange) => oneRumour(world, robots, exchange, loss, seeds)),
+        EXCHANGES.map((exchange) => singleRumorTrial(model, robots, exchange, loss, seeds)),
       ),
     );
     const overLoss = LOSS_RATES.flatMap((loss) =>
       (["messages", "updates"] as const).flatMap((lossOf) =>
         EXCHANGES.map((exchange) =>
-          oneRumour(
-            world,
+          singleRumorTrial(
+            model,
             plan.lossRobots,
             exchange,
             { loss, lossOf },
@@ -104,7 +109,13 @@ export function trialsOf(plan: Plan): Trial[] {
       ),
     );
     const overWords = WORD_COUNTS.map((words) => ({
-      ...oneRumour(world, plan.wordRobots, "push-pull", NO_LOSS, seedsOf.get(plan.wordRobots)),
+      ...singleRumorTrial(
+        model,
+        plan.wordRobots,
+        "push-pull",
+        NO_LOSS,
+        seedsOf.get(plan.wordRobots),
+      ),
       words,
     }));
     return [...overRobots, ...overLoss, ...overWords];

@@ -1,61 +1,74 @@
 /**
- * The tables of the theory page.
+ * Formats the tables of docs/theory.md.
  *
  * @module
  */
 import {
-  classicChances,
+  classicProbabilities,
   classicPayloads,
-  type Course,
-  everyMessageChances,
+  type SpreadPrediction,
+  lossyProbabilities,
   leadingRounds,
   spread,
   spreadLossy,
 } from "../../coordinator/ui/recording/theory.ts";
 import { EXCHANGES, type Exchange } from "../../robots/engine/robot.ts";
-import { markdownTable, withMadePart } from "./markdown_parts.ts";
-import { type Loss, LOSSES, NO_LOSS, oneRumour, type Plan, WORD_COUNTS } from "./theory_plan.ts";
-import { type Findings, type Measured, type Trial, trialKey } from "./theory_trials.ts";
+import { markdownTable, replaceGeneratedSection } from "./markdown_parts.ts";
+import {
+  type Loss,
+  LOSSES,
+  NO_LOSS,
+  singleRumorTrial,
+  type Plan,
+  WORD_COUNTS,
+} from "./theory_plan.ts";
+import { type TrialResults, type TrialResult, type Trial, trialKey } from "./theory_trials.ts";
 
-/** The mark for measured rounds over expected ones. */
+/** Maximum acceptable ratio of measured to predicted rounds. */
 export const RATIO_MAX = 1.15;
 
-const ROBOTS_SHOWN: readonly number[] = [1000, 10_000, 100_000];
+const TABLE_ROBOT_COUNTS: readonly number[] = [1000, 10_000, 100_000];
 
-/** The expected course of our exchange. */
-export function courseOf(robots: number, exchange: Exchange, { loss, lossOf }: Loss): Course {
+/** Predicts the rounds and payload messages for an exchange mode and loss setting. */
+export function predictSpread(
+  robots: number,
+  exchange: Exchange,
+  { loss, lossOf }: Loss,
+): SpreadPrediction {
   return lossOf === "updates"
-    ? spread(robots, classicChances(exchange, loss))
+    ? spread(robots, classicProbabilities(exchange, loss))
     : spreadLossy(robots, exchange, loss);
 }
 
-/** One line of the first table. */
+/** Predictions and measurements for one table row. */
 export interface Comparison {
   readonly robots: number;
   readonly exchange: Exchange;
   readonly loss: Loss;
   readonly leading: number;
-  readonly expected: Course;
+  readonly expected: SpreadPrediction;
   readonly classicPayloads: number;
-  readonly rounds: Measured;
-  readonly live: Measured;
+  readonly rounds: TrialResult;
+  readonly live: TrialResult;
 }
 
-export function comparisons(plan: Plan, findings: Findings): Comparison[] {
-  const shown = ROBOTS_SHOWN.filter((robots) => plan.rounds.has(robots) && plan.robots.has(robots));
-  return shown.flatMap((robots) =>
+export function comparisons(plan: Plan, results: TrialResults): Comparison[] {
+  const robotCounts = TABLE_ROBOT_COUNTS.filter(
+    (robots) => plan.rounds.has(robots) && plan.robots.has(robots),
+  );
+  return robotCounts.flatMap((robots) =>
     LOSSES.flatMap((loss) =>
       EXCHANGES.map((exchange) => {
-        const chances = loss.lossOf === "updates" ? classicChances : everyMessageChances;
+        const probabilities = loss.lossOf === "updates" ? classicProbabilities : lossyProbabilities;
         return {
           robots,
           exchange,
           loss,
-          leading: leadingRounds(robots, chances(exchange, loss.loss)),
-          expected: courseOf(robots, exchange, loss),
+          leading: leadingRounds(robots, probabilities(exchange, loss.loss)),
+          expected: predictSpread(robots, exchange, loss),
           classicPayloads: classicPayloads(robots, exchange, loss.loss),
-          rounds: findings.get(trialKey(oneRumour("rounds", robots, exchange, loss)))!,
-          live: findings.get(trialKey(oneRumour("robots", robots, exchange, loss)))!,
+          rounds: results.get(trialKey(singleRumorTrial("rounds", robots, exchange, loss)))!,
+          live: results.get(trialKey(singleRumorTrial("robots", robots, exchange, loss)))!,
         };
       }),
     ),
@@ -63,22 +76,22 @@ export function comparisons(plan: Plan, findings: Findings): Comparison[] {
 }
 
 /**
- * `page` with the tables of these findings in the place of those before.
+ * Returns `page` with its generated tables replaced.
  *
- * @throws Error when the page has no place for them.
+ * @throws Error if the page has no section markers.
  */
-export function withTables(page: string, plan: Plan, findings: Findings): string {
-  return withMadePart(page, "npm run experiments", tablesOf(plan, findings));
+export function withTables(page: string, plan: Plan, results: TrialResults): string {
+  return replaceGeneratedSection(page, "npm run experiments", tablesOf(plan, results));
 }
 
-/** Both tables and what follows from them, as Markdown. */
-export function tablesOf(plan: Plan, findings: Findings): string {
-  const rows = comparisons(plan, findings);
+/** Returns the tables and a summary line as Markdown. */
+export function tablesOf(plan: Plan, results: TrialResults): string {
+  const rows = comparisons(plan, results);
   return [
     roundsTable(rows),
-    `Largest ratio of our rounds to those expected: ${largest(rows, "rounds")} in synchronous rounds, ${largest(rows, "live")} as robots run. The mark is ${RATIO_MAX}.`,
+    `Largest ratio of measured to predicted rounds: ${maxRatio(rows, "rounds")} synchronous, ${maxRatio(rows, "live")} asynchronous. The target is at most ${RATIO_MAX}.`,
     payloadTable(rows),
-    wordsTable(plan, findings),
+    wordsTable(plan, results),
   ].join("\n\n");
 }
 
@@ -86,17 +99,17 @@ function roundsTable(rows: readonly Comparison[]): string {
   return markdownTable(
     [
       "robots",
-      "lost",
+      "loss",
       "exchange",
       "leading terms",
-      "expected",
-      "ours, rounds",
+      "predicted",
+      "synchronous",
       "ratio",
-      "as they run",
+      "asynchronous",
       "ratio",
     ],
     rows.map((row) => [
-      ...nameOf(row),
+      ...labelCells(row),
       row.leading.toFixed(1),
       row.expected.rounds.toFixed(1),
       String(row.rounds.rounds),
@@ -109,9 +122,9 @@ function roundsTable(rows: readonly Comparison[]): string {
 
 function payloadTable(rows: readonly Comparison[]): string {
   return markdownTable(
-    ["robots", "lost", "exchange", "classic", "expected of ours", "ours, rounds", "as they run"],
+    ["robots", "loss", "exchange", "classic", "predicted", "synchronous", "asynchronous"],
     rows.map((row) => [
-      ...nameOf(row),
+      ...labelCells(row),
       row.classicPayloads.toFixed(1),
       row.expected.payloads.toFixed(2),
       row.rounds.payloads.toFixed(2),
@@ -120,25 +133,25 @@ function payloadTable(rows: readonly Comparison[]): string {
   );
 }
 
-function nameOf({ robots, loss, exchange }: Comparison): string[] {
-  return [robots.toLocaleString("en"), lossInWords(loss), exchange];
+function labelCells({ robots, loss, exchange }: Comparison): string[] {
+  return [robots.toLocaleString("en"), formatLoss(loss), exchange];
 }
 
-function ratioOf(row: Comparison, world: "rounds" | "live"): number {
-  return row[world].rounds / row.expected.rounds;
+function ratioOf(row: Comparison, model: "rounds" | "live"): number {
+  return row[model].rounds / row.expected.rounds;
 }
 
-function largest(rows: readonly Comparison[], world: "rounds" | "live"): string {
-  return Math.max(...rows.map((row) => ratioOf(row, world))).toFixed(2);
+function maxRatio(rows: readonly Comparison[], model: "rounds" | "live"): string {
+  return Math.max(...rows.map((row) => ratioOf(row, model))).toFixed(2);
 }
 
-function wordsTable({ wordRobots }: Plan, findings: Findings): string {
+function wordsTable({ wordRobots }: Plan, results: TrialResults): string {
   const rows = WORD_COUNTS.map((words) => {
-    const of = (world: Trial["world"]): Measured => {
-      const trial = { ...oneRumour(world, wordRobots, "push-pull", NO_LOSS), words };
-      return findings.get(trialKey(trial))!;
+    const resultOf = (model: Trial["model"]): TrialResult => {
+      const trial = { ...singleRumorTrial(model, wordRobots, "push-pull", NO_LOSS), words };
+      return results.get(trialKey(trial))!;
     };
-    const [rounds, live] = [of("rounds"), of("robots")];
+    const [rounds, live] = [resultOf("rounds"), resultOf("robots")];
     return [
       String(words),
       String(rounds.rounds),
@@ -150,16 +163,16 @@ function wordsTable({ wordRobots }: Plan, findings: Findings): string {
   return markdownTable(
     [
       `words, ${wordRobots.toLocaleString("en")} robots, push-pull, no loss`,
-      "rounds",
-      "as they run",
-      "payload: rounds",
-      "as they run",
+      "rounds: synchronous",
+      "asynchronous",
+      "payloads: synchronous",
+      "asynchronous",
     ],
     rows,
   );
 }
 
-function lossInWords({ loss, lossOf }: Loss): string {
-  if (loss === 0) return "nothing";
-  return `${Math.round(loss * 100)} % of ${lossOf === "updates" ? "those with words" : "all"}`;
+function formatLoss({ loss, lossOf }: Loss): string {
+  if (loss === 0) return "none";
+  return `${Math.round(loss * 100)}% of ${lossOf === "updates" ? "payloads" : "all messages"}`;
 }

@@ -1,5 +1,5 @@
 /**
- * Trials of one rumour or several among robots: what `npm run experiments` measures.
+ * Runs the rumor-spreading trials for `npm run experiments`.
  *
  * @module
  */
@@ -8,58 +8,59 @@ import { simulate } from "../../coordinator/simulator/world/simulate.ts";
 import { simulateVector } from "../../coordinator/simulator/world/secret/vector.ts";
 import { type LossOf, lossPlan } from "../../coordinator/simulator/world/secret/vector_loss.ts";
 import type { Exchange } from "../../robots/engine/robot.ts";
+import { median } from "../statistics.ts";
 
 export interface Trial {
   /**
-   * `rounds`: synchronous rounds, as in theory (the vectorized model, which equals the engine to
-   * the last message). `robots`: real robots in the simulator, with independent ticks and messages
-   * that take 1 to 10 ms of a period of 100 ms.
+   * `rounds` is the synchronous, vectorized model, which matches the engine message for message.
+   * `robots` is asynchronous: real robots in the simulator, with independent timers, a 100 ms
+   * period and 1 to 10 ms of latency.
    */
-  readonly world: "rounds" | "robots";
+  readonly model: "rounds" | "robots";
   readonly robots: number;
   readonly words: number;
   readonly exchange: Exchange;
   readonly loss: number;
   readonly lossOf: LossOf;
-  /** Runs, with the seeds 1, 2 and so on. */
+  /** Number of runs, seeded 1, 2, and so on. */
   readonly seeds: number;
 }
 
-export interface Measured {
-  /** Gossip periods until every robot knows everything. */
+export interface TrialResult {
+  /** Gossip periods until every robot has every word. */
   readonly rounds: number;
   readonly payloads: number;
 }
 
 const ROUNDS_MAX = 5000;
 
-/** The same for equal trials, however often they are run. */
-export function trialKey({ world, robots, words, exchange, loss, lossOf }: Trial): string {
+/** Returns a key that identifies a trial regardless of its seed count. */
+export function trialKey({ model, robots, words, exchange, loss, lossOf }: Trial): string {
   const lost = loss === 0 ? "0" : `${loss} of ${lossOf}`;
-  return `${world}: ${robots} robots, ${words} words, ${exchange}, loss ${lost}`;
+  return `${model}: ${robots} robots, ${words} words, ${exchange}, loss ${lost}`;
 }
 
-/** By {@linkcode trialKey}. */
-export type Findings = ReadonlyMap<string, Measured>;
+/** Measurements keyed by {@linkcode trialKey}. */
+export type TrialResults = ReadonlyMap<string, TrialResult>;
 
-/** Runs each of `trials` once; `done` receives each result. */
+/** Runs each distinct trial once and passes its result to `onResult`. */
 export function runTrials(
   trials: readonly Trial[],
-  done: (trial: Trial, measured: Measured) => void = () => {},
-): Findings {
-  const findings = new Map<string, Measured>();
+  onResult: (trial: Trial, measured: TrialResult) => void = () => {},
+): TrialResults {
+  const results = new Map<string, TrialResult>();
   for (const trial of trials) {
     const key = trialKey(trial);
-    if (findings.has(key)) continue;
+    if (results.has(key)) continue;
     const measured = runTrial(trial);
-    findings.set(key, measured);
-    done(trial, measured);
+    results.set(key, measured);
+    onResult(trial, measured);
   }
-  return findings;
+  return results;
 }
 
-/** @throws Error when robots did not agree: there is nothing to draw then. */
-export function runTrial(trial: Trial): Measured {
+/** Runs a trial and returns the medians across seeds. @throws Error if a run does not converge. */
+export function runTrial(trial: Trial): TrialResult {
   const runs = Array.from({ length: trial.seeds }, (_, i) => runOnce(trial, String(i + 1)));
   return {
     rounds: median(runs.map(({ rounds }) => rounds)),
@@ -67,10 +68,12 @@ export function runTrial(trial: Trial): Measured {
   };
 }
 
-function runOnce(trial: Trial, seed: string): Measured {
+function runOnce(trial: Trial, seed: string): TrialResult {
   const { robots } = trial;
-  const { rounds, payloads } = trial.world === "rounds" ? inRounds(trial, seed) : live(trial, seed);
-  if (rounds === undefined) throw new Error(`no agreement: ${trialKey(trial)}, seed ${seed}`);
+  const { rounds, payloads } =
+    trial.model === "rounds" ? runSynchronous(trial, seed) : runAsynchronous(trial, seed);
+  if (rounds === undefined)
+    throw new Error(`trial did not converge: ${trialKey(trial)}, seed ${seed}`);
   return { rounds, payloads: payloads / robots };
 }
 
@@ -79,11 +82,11 @@ interface Run {
   readonly payloads: number;
 }
 
-function inRounds({ robots, words, exchange, loss, lossOf }: Trial, seed: string): Run {
+function runSynchronous({ robots, words, exchange, loss, lossOf }: Trial, seed: string): Run {
   return simulateVector({ robots, words, exchange, loss, lossOf, seed, roundsMax: ROUNDS_MAX });
 }
 
-function live({ robots, words, exchange, loss, lossOf }: Trial, seed: string): Run {
+function runAsynchronous({ robots, words, exchange, loss, lossOf }: Trial, seed: string): Run {
   const scenario = {
     ...DEFAULT_SCENARIO,
     seed,
@@ -96,10 +99,6 @@ function live({ robots, words, exchange, loss, lossOf }: Trial, seed: string): R
   };
   const outcome = simulate(scenario, { checked: false, untilConverged: true });
   const { rounds, virtualMs, payloads } = outcome;
-  // Whole periods would round every course up.
+  // Use fractional periods, because rounding up would bias the result.
   return { rounds: rounds && virtualMs / scenario.gossipMs, payloads };
-}
-
-function median(values: readonly number[]): number {
-  return [...values].sort((a, b) => a - b)[Math.floor(values.length / 2)]!;
 }

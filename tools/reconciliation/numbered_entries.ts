@@ -1,7 +1,7 @@
 /**
- * A log of numbered entries that are computed instead of kept: to measure strategies with a million
- * entries, again and again, in little time and memory. Every origin numbers its entries from 1; each
- * has 32 bytes of content that follow from origin and number.
+ * A synthetic log whose entries are computed on demand, so that benchmarks with a million entries
+ * need little time and memory. Each origin numbers its entries from 1. An entry's 32-byte content
+ * is derived from its origin and version.
  *
  * @module
  */
@@ -18,39 +18,39 @@ import { mix32 } from "../../robots/crdt/entry_id.ts";
 import { type VersionVector, versionOf } from "../../robots/crdt/version_vector.ts";
 
 const CONTENT_BYTES = 32;
-/** Keys sort as their numbers do. */
+/** Versions are zero-padded to this width so that keys sort numerically. */
 const DIGITS = 9;
 
-interface Held {
-  /** All entries up to here are held. */
+interface OriginState {
+  /** Highest version up to which all entries are present. */
   prefix: number;
-  /** Held entries above the one that is missing. */
+  /** Versions present after the first gap. */
   readonly later: Set<number>;
 }
 
 export class NumberedEntries implements Entries {
   readonly versions?: Versions;
-  readonly #held = new Map<string, Held>();
+  readonly #origins = new Map<string, OriginState>();
   #size = 0;
   #watcher: EntryWatcher | undefined;
 
   /**
-   * @param counts How many entries of each origin are held, from the first on.
-   * @param tellsVersions Whether strategies may know that entries are numbered.
+   * @param counts Initial number of entries per origin.
+   * @param exposesVersions Whether to expose version information to strategies.
    */
-  constructor(counts: VersionVector, tellsVersions: boolean) {
-    if (tellsVersions) {
+  constructor(counts: VersionVector, exposesVersions: boolean) {
+    if (exposesVersions) {
       this.versions = {
         seen: () => this.#seen(),
         beyond: () => this.#beyond(),
-        newer: (theirs) => this.#newer(theirs),
-        mentionedOf: (origin) => this.#highest(origin),
+        newer: (remote) => this.#newer(remote),
+        highestReferenced: (origin) => this.#highest(origin),
         adopt: () => {},
       };
     }
     for (const origin of [...counts.keys()].sort()) {
       const prefix = versionOf(counts, origin);
-      this.#held.set(origin, { prefix, later: new Set() });
+      this.#origins.set(origin, { prefix, later: new Set() });
       this.#size += prefix;
     }
   }
@@ -60,14 +60,14 @@ export class NumberedEntries implements Entries {
   }
 
   *keys(): Iterable<string> {
-    for (const [origin, { prefix, later }] of this.#held) {
+    for (const [origin, { prefix, later }] of this.#origins) {
       for (let version = 1; version <= prefix; version++) yield keyOf(origin, version);
       for (const version of [...later].sort((a, b) => a - b)) yield keyOf(origin, version);
     }
   }
 
   entry(key: string): Uint8Array | undefined {
-    const [origin, version] = partsOf(key);
+    const [origin, version] = parseKey(key);
     return this.#has(origin, version) ? entryOf(origin, version) : undefined;
   }
 
@@ -82,8 +82,9 @@ export class NumberedEntries implements Entries {
   check(entry: Uint8Array): JoinOutcome {
     const key = this.keyOf(entry);
     if (key === undefined) return "malformed";
-    const [origin, version] = partsOf(key);
-    if (!this.#held.has(origin) || !equalBytes(entry, entryOf(origin, version))) return "conflict";
+    const [origin, version] = parseKey(key);
+    if (!this.#origins.has(origin) || !equalBytes(entry, entryOf(origin, version)))
+      return "conflict";
     return this.#has(origin, version) ? "known" : "added";
   }
 
@@ -97,20 +98,20 @@ export class NumberedEntries implements Entries {
     this.#watcher = watcher;
   }
 
-  /** Adds or removes entries until those up to `counts` are held, and no others. */
-  become(counts: VersionVector): void {
-    for (const [origin, held] of this.#held) {
-      const wanted = versionOf(counts, origin);
-      for (const version of held.later) if (version > wanted) this.#remove(origin, version);
-      for (; held.prefix > wanted; held.prefix -= 1) this.#remove(origin, held.prefix);
-      for (let version = held.prefix + 1; version <= wanted; version++) {
+  /** Adds and removes entries so that the log contains exactly the versions up to `counts`. */
+  resetTo(counts: VersionVector): void {
+    for (const [origin, state] of this.#origins) {
+      const target = versionOf(counts, origin);
+      for (const version of state.later) if (version > target) this.#remove(origin, version);
+      for (; state.prefix > target; state.prefix -= 1) this.#remove(origin, state.prefix);
+      for (let version = state.prefix + 1; version <= target; version++) {
         if (!this.#has(origin, version))
           this.#add(keyOf(origin, version), entryOf(origin, version));
       }
     }
   }
 
-  /** Encoded bytes of the entries up to `counts` that are above `others`. */
+  /** Returns the encoded size of the entries covered by `counts` but not by `others`. */
   static bytesBetween(others: VersionVector, counts: VersionVector): number {
     let bytes = 0;
     for (const [origin, count] of counts) {
@@ -122,40 +123,40 @@ export class NumberedEntries implements Entries {
   }
 
   #has(origin: string, version: number): boolean {
-    const held = this.#held.get(origin);
-    return held !== undefined && (version <= held.prefix || held.later.has(version));
+    const state = this.#origins.get(origin);
+    return state !== undefined && (version <= state.prefix || state.later.has(version));
   }
 
   #add(key: string, entry: Uint8Array): void {
-    const [origin, version] = partsOf(key);
-    const held = this.#held.get(origin)!;
-    held.later.add(version);
-    while (held.later.delete(held.prefix + 1)) held.prefix += 1;
+    const [origin, version] = parseKey(key);
+    const state = this.#origins.get(origin)!;
+    state.later.add(version);
+    while (state.later.delete(state.prefix + 1)) state.prefix += 1;
     this.#size += 1;
     this.#watcher?.changed(key, undefined, entry);
   }
 
-  /** The caller sees to it that nothing claims to hold it any more. */
+  /** The caller must lower `prefix` if it covers the removed version. */
   #remove(origin: string, version: number): void {
-    this.#held.get(origin)!.later.delete(version);
+    this.#origins.get(origin)!.later.delete(version);
     this.#size -= 1;
     this.#watcher?.changed(keyOf(origin, version), entryOf(origin, version), undefined);
   }
 
   #seen(): VersionVector {
     const seen = new Map<string, number>();
-    for (const [origin, { prefix }] of this.#held) if (prefix > 0) seen.set(origin, prefix);
+    for (const [origin, { prefix }] of this.#origins) if (prefix > 0) seen.set(origin, prefix);
     return seen;
   }
 
   #highest(origin: string): number {
-    const held = this.#held.get(origin);
-    return held === undefined ? 0 : Math.max(held.prefix, ...held.later);
+    const state = this.#origins.get(origin);
+    return state === undefined ? 0 : Math.max(state.prefix, ...state.later);
   }
 
   #beyond(): VersionRun[] {
     const runs: { origin: string; from: number; to: number }[] = [];
-    for (const [origin, { later }] of this.#held) {
+    for (const [origin, { later }] of this.#origins) {
       for (const version of [...later].sort((a, b) => a - b)) {
         const last = runs.at(-1);
         if (last?.origin === origin && last.to + 1 === version) last.to = version;
@@ -165,9 +166,9 @@ export class NumberedEntries implements Entries {
     return runs;
   }
 
-  *#newer(theirs: VersionVector): Iterable<Versioned> {
-    for (const [origin, { prefix, later }] of this.#held) {
-      const from = versionOf(theirs, origin) + 1;
+  *#newer(remote: VersionVector): Iterable<Versioned> {
+    for (const [origin, { prefix, later }] of this.#origins) {
+      const from = versionOf(remote, origin) + 1;
       for (let version = from; version <= prefix; version++) {
         yield { origin, version, key: keyOf(origin, version) };
       }
@@ -182,7 +183,7 @@ function keyOf(origin: string, version: number): string {
   return `${origin}/${String(version).padStart(DIGITS, "0")}`;
 }
 
-function partsOf(key: string): [origin: string, version: number] {
+function parseKey(key: string): [origin: string, version: number] {
   const slash = key.lastIndexOf("/");
   return [key.slice(0, slash), Number(key.slice(slash + 1))];
 }

@@ -1,6 +1,6 @@
 /**
- * What it costs two replicas to find out what each lacks, and to send it: bytes and round trips of real
- * conversations over a perfect link.
+ * Measures the bytes and round trips needed to reconcile two replicas, using real sync sessions
+ * over a lossless link.
  *
  * @module
  */
@@ -11,34 +11,35 @@ import type { Limits, SyncSession, StrategyName } from "../../robots/reconcile/s
 import { ENTRIES, REQUEST } from "../../robots/reconcile/entry_transfer.ts";
 import { NumberedEntries } from "./numbered_entries.ts";
 
-/** Eight replicas write; with what each of two has seen of them. */
+/** IDs of the eight nodes that write entries. */
 export const ORIGINS = Array.from({ length: 8 }, (_, i) => `r${String(i).padStart(3, "0")}`);
 
-/** What Redis Streams take, in bursts large enough for a tenth of a million entries. */
-export const LIMITS: Limits = { messageBytesMax: 128 * 1024, burstMessagesMax: 64 };
+/** The message size limit used with Redis Streams, with bursts large enough for 100,000 entries. */
+const LIMITS: Limits = { messageBytesMax: 128 * 1024, burstMessagesMax: 64 };
 
-/** A difference that takes more conversations than this is none that they can find. */
-const CONVERSATIONS_MAX = 1000;
+/** Number of exchanges after which a trial fails as not converging. */
+const EXCHANGES_MAX = 1000;
 
-/** The least bytes in which d differences can be named by ids of 64 bits. */
-export const FLOOR_BYTES_EACH = 8;
+/** Lower bound on the bytes per difference: one 64-bit ID. */
+export const LOWER_BOUND_BYTES_PER_DIFFERENCE = 8;
 
 export interface Cost {
-  /** All bytes but the encoded entries that were missing. */
+  /** Total bytes, excluding the missing entries themselves. */
   readonly overheadBytes: number;
-  /** Bytes of the messages before entries are asked for and given: what it takes to know the difference. */
-  readonly findingBytes: number;
-  /** Encoded bytes of the entries that were missing. */
+  /** Bytes spent identifying the difference, excluding entry requests and transfers. */
+  readonly discoveryBytes: number;
+  /** Encoded size of the missing entries. */
   readonly missingBytes: number;
   readonly messages: number;
-  /** Round trips until the one who began knew the difference, and until both had everything. */
-  readonly findingTrips: number;
+  /** Round trips until the initiator has identified the difference. */
+  readonly discoveryTrips: number;
+  /** Round trips until both replicas have all entries. */
   readonly trips: number;
-  /** How often it had to be begun. */
-  readonly conversations: number;
+  /** Number of exchanges the initiator had to start. */
+  readonly exchanges: number;
 }
 
-/** Two replicas of `entries` entries each that can be made to differ, again and again. */
+/** A reusable pair of replicas with `entries` entries each. */
 export class ReconciliationTrial {
   readonly #entries: number;
   readonly #a: NumberedEntries;
@@ -46,102 +47,109 @@ export class ReconciliationTrial {
   readonly #left: Reconcilable;
   readonly #right: Reconcilable;
 
-  /** @param tellsVersions Whether the type numbers its updates: delta needs it, digest makes use of it. */
-  constructor(entries: number, tellsVersions: boolean) {
+  /**
+   * @param exposesVersions Whether updates are versioned. The delta strategy requires versions, and
+   *   digest uses them if available.
+   */
+  constructor(entries: number, exposesVersions: boolean) {
     this.#entries = entries;
     const [countsOfA, countsOfB] = counts(entries, 0);
-    this.#a = new NumberedEntries(countsOfA, tellsVersions);
-    this.#b = new NumberedEntries(countsOfB, tellsVersions);
+    this.#a = new NumberedEntries(countsOfA, exposesVersions);
+    this.#b = new NumberedEntries(countsOfB, exposesVersions);
     this.#left = new Reconcilable(this.#a);
     this.#right = new Reconcilable(this.#b);
   }
 
   /**
-   * Lets the replicas differ in `differences` entries, half of them on each side, and agree again.
+   * Makes the replicas differ by `differences` entries, half on each side, then reconciles them.
    *
-   * @param shift Other entries are the last ones, and differ, for each.
-   * @throws Error when they do not agree in the end.
+   * @param shift Selects which entries differ, to get independent samples.
+   * @throws Error if the replicas do not converge.
    */
   run(strategy: StrategyName, differences: number, shift = 0): Cost {
     const entries = this.#entries + shift * (differences + ORIGINS.length);
     const [countsOfA, countsOfB] = counts(entries, differences);
-    this.#a.become(countsOfA);
-    this.#b.become(countsOfB);
+    this.#a.resetTo(countsOfA);
+    this.#b.resetTo(countsOfB);
     const missingBytes =
       NumberedEntries.bytesBetween(countsOfA, countsOfB) +
       NumberedEntries.bytesBetween(countsOfB, countsOfA);
-    const talked = converse(this.#left, this.#right, strategy);
-    return { ...talked, overheadBytes: talked.bytes - missingBytes, missingBytes };
+    const traffic = reconcile(this.#left, this.#right, strategy);
+    return { ...traffic, overheadBytes: traffic.bytes - missingBytes, missingBytes };
   }
 }
 
-/** What each side has seen of each origin: the first half of the origins is ahead in A. */
+/**
+ * Returns the version vectors of both replicas. A is ahead on the first half of the origins and B
+ * on the second.
+ */
 function counts(entries: number, differences: number): [VersionVector, VersionVector] {
   const half = ORIGINS.length / 2;
-  const all = share(entries, ORIGINS.length);
+  const all = splitEvenly(entries, ORIGINS.length);
   const ahead = [
-    ...share(Math.ceil(differences / 2), half),
-    ...share(Math.floor(differences / 2), half),
+    ...splitEvenly(Math.ceil(differences / 2), half),
+    ...splitEvenly(Math.floor(differences / 2), half),
   ];
-  const of = (isAhead: (origin: number) => boolean): VersionVector =>
+  const vectorFor = (isAhead: (origin: number) => boolean): VersionVector =>
     new Map(ORIGINS.map((origin, i) => [origin, all[i]! + (isAhead(i) ? ahead[i]! : 0)]));
-  return [of((i) => i < half), of((i) => i >= half)];
+  return [vectorFor((i) => i < half), vectorFor((i) => i >= half)];
 }
 
-/** `total` in `parts` whole numbers that differ by at most one. */
-function share(total: number, parts: number): number[] {
+/** Splits `total` into `parts` integers that differ by at most one. */
+function splitEvenly(total: number, parts: number): number[] {
   const least = Math.floor(total / parts);
   return Array.from({ length: parts }, (_, i) => least + (i < total - least * parts ? 1 : 0));
 }
 
-type Talked = Omit<Cost, "overheadBytes" | "missingBytes"> & { readonly bytes: number };
+type Traffic = Omit<Cost, "overheadBytes" | "missingBytes"> & { readonly bytes: number };
 
-/** `a` begins until both agree. */
-function converse(a: Reconcilable, b: Reconcilable, name: StrategyName): Talked {
+/** Runs exchanges initiated by `a` until the replicas converge. */
+function reconcile(a: Reconcilable, b: Reconcilable, name: StrategyName): Traffic {
   const strategy = strategyOf(name);
   const sides: readonly SyncSession[] = [
     strategy.createSession(a, LIMITS),
     strategy.createSession(b, LIMITS),
   ];
-  const sum = { bytes: 0, findingBytes: 0, messages: 0, findingTrips: 0, trips: 0 };
-  let conversations = 0;
+  const sum = { bytes: 0, discoveryBytes: 0, messages: 0, discoveryTrips: 0, trips: 0 };
+  let exchanges = 0;
   do {
-    conversations += 1;
+    exchanges += 1;
     let legs = 0;
-    let findingLegs = 0;
-    let speakers: { by: 0 | 1; messages: readonly Uint8Array[] } = {
+    let discoveryLegs = 0;
+    let burst: { by: 0 | 1; messages: readonly Uint8Array[] } = {
       by: 0,
       messages: sides[0]!.begin(0),
     };
-    while (speakers.messages.length > 0) {
+    while (burst.messages.length > 0) {
       legs += 1;
-      const listener = speakers.by === 0 ? 1 : 0;
+      const receiver = burst.by === 0 ? 1 : 0;
       const replies: Uint8Array[] = [];
-      for (const message of speakers.messages) {
+      for (const message of burst.messages) {
         sum.messages += 1;
         sum.bytes += message.length;
         if (message[1] !== ENTRIES && message[1] !== REQUEST) {
-          sum.findingBytes += message.length;
-          findingLegs = legs;
+          sum.discoveryBytes += message.length;
+          discoveryLegs = legs;
         }
-        const heard = sides[listener]!.receive(message, 0);
-        if (heard.kind === "refused") throw new Error(`${name} refused a message: ${heard.reason}`);
-        replies.push(...heard.replies);
+        const result = sides[receiver]!.receive(message, 0);
+        if (result.kind === "refused")
+          throw new Error(`${name} rejected a message: ${result.reason}`);
+        replies.push(...result.replies);
       }
-      speakers = { by: listener, messages: replies };
+      burst = { by: receiver, messages: replies };
     }
     sum.trips += legs / 2;
-    sum.findingTrips += findingLegs / 2;
-  } while (!agree(a, b) && conversations < CONVERSATIONS_MAX);
-  if (!agree(a, b)) throw new Error(`${name} did not make the replicas agree`);
-  return { ...sum, conversations };
+    sum.discoveryTrips += discoveryLegs / 2;
+  } while (!agree(a, b) && exchanges < EXCHANGES_MAX);
+  if (!agree(a, b)) throw new Error(`replicas did not converge with strategy ${name}`);
+  return { ...sum, exchanges };
 }
 
 function agree(a: Reconcilable, b: Reconcilable): boolean {
-  const [mine, theirs] = [a.index, b.index];
+  const [left, right] = [a.index, b.index];
   return (
-    mine.count === theirs.count &&
-    mine.digest.high === theirs.digest.high &&
-    mine.digest.low === theirs.digest.low
+    left.count === right.count &&
+    left.digest.high === right.digest.high &&
+    left.digest.low === right.digest.low
   );
 }

@@ -1,59 +1,65 @@
 /**
- * What every strategy costs for many sizes and differences: the figures of the bench and of
- * docs/reconciliation.md. Bytes and round trips only, so they are the same on every machine.
+ * Measures each strategy across replica sizes and difference counts, for the benchmark and
+ * docs/reconciliation.md. Counts only bytes and round trips, so the results are
+ * machine-independent.
  *
  * @module
  */
 import { STRATEGY_NAMES, type StrategyName } from "../../robots/reconcile/strategy.ts";
 import { type Cost, ReconciliationTrial } from "./reconciliation.ts";
+import { median } from "../statistics.ts";
 
 export interface ReconciliationPlan {
-  /** Entries of each replica. */
+  /** Replica sizes, in entries. */
   readonly sizes: readonly number[];
-  /** How many entries differ, for that many. */
+  /** Returns the difference counts to measure for a replica size. */
   readonly differences: (entries: number) => readonly number[];
 }
 
-/** A tenth of all entries. */
-const TENTH = 0.1;
+/** Fraction of the entries that differ in the largest case. */
+const DIFFERENCE_FRACTION_MAX = 0.1;
 
 export const FULL_PLAN: ReconciliationPlan = {
   sizes: [10_000, 100_000, 1_000_000],
-  differences: (entries) => [0, 10, 100, 1000, entries * TENTH],
+  differences: (entries) => [0, 10, 100, 1000, entries * DIFFERENCE_FRACTION_MAX],
 };
 
 export const QUICK_PLAN: ReconciliationPlan = {
   sizes: [2000],
-  differences: (entries) => [0, 10, 100, entries * TENTH],
+  differences: (entries) => [0, 10, 100, entries * DIFFERENCE_FRACTION_MAX],
 };
 
-export interface Finding extends Cost {
+export interface StrategyCost extends Cost {
   readonly strategy: StrategyName;
   readonly entries: number;
   readonly differences: number;
 }
 
-/** What depends on luck is tried with that many different entries; each figure is the median. */
+/**
+ * Number of entry sets to sample when the cost depends on the entry IDs. The median is reported.
+ */
 const TRIALS = 15;
-/** Ids have no part in these, or all of them have. */
-const WITHOUT_LUCK: readonly StrategyName[] = ["full_state", "digest", "delta"];
-/** From so many differences on luck hardly counts, and trials take long. */
-const MANY = 10_000;
+/** Strategies whose cost does not depend on which IDs differ. */
+const FIXED_COST_STRATEGIES: readonly StrategyName[] = ["full_state", "digest", "delta"];
+/**
+ * At this many differences or more, variance is negligible and trials are slow, so only one is run.
+ */
+const SINGLE_TRIAL_THRESHOLD = 10_000;
 
 /**
- * Measures one line of the table after the other.
+ * Yields a measurement for each replica size, difference count and strategy.
  *
- * @param progress Told what is being measured, for people who wait.
+ * @param progress Called with a description of each step.
  */
-export function* reconciliationFindings(
+export function* measureStrategies(
   plan: ReconciliationPlan,
   progress: (step: string) => void = () => {},
-): Generator<Finding> {
+): Generator<StrategyCost> {
   for (const entries of plan.sizes) {
     progress(`two replicas of ${entries} entries`);
     const plain = new ReconciliationTrial(entries, false);
     const numbered = new ReconciliationTrial(entries, true);
-    // In both orders of magnitude a difference may occur twice: 10 % of 10,000 are 1000.
+    // Skip duplicate counts: 10% of 10,000 is also 1,000.
     for (const differences of new Set(plan.differences(entries))) {
       for (const strategy of STRATEGY_NAMES) {
         progress(`${entries} entries, ${differences} differences, ${strategy}`);
@@ -69,18 +75,19 @@ export function* reconciliationFindings(
 }
 
 function medianCost(trial: ReconciliationTrial, strategy: StrategyName, differences: number): Cost {
-  const lucky = differences > 0 && differences < MANY && !WITHOUT_LUCK.includes(strategy);
-  const count = lucky ? TRIALS : 1;
+  const varies =
+    differences > 0 &&
+    differences < SINGLE_TRIAL_THRESHOLD &&
+    !FIXED_COST_STRATEGIES.includes(strategy);
+  const count = varies ? TRIALS : 1;
   const costs = Array.from({ length: count }, (_, i) => trial.run(strategy, differences, i));
-  const median = (of: (cost: Cost) => number): number =>
-    costs.map(of).sort((a, b) => a - b)[(count - 1) / 2]!;
   return {
-    overheadBytes: median((cost) => cost.overheadBytes),
-    findingBytes: median((cost) => cost.findingBytes),
-    missingBytes: median((cost) => cost.missingBytes),
-    messages: median((cost) => cost.messages),
-    findingTrips: median((cost) => cost.findingTrips),
-    trips: median((cost) => cost.trips),
-    conversations: median((cost) => cost.conversations),
+    overheadBytes: median(costs.map((cost) => cost.overheadBytes)),
+    discoveryBytes: median(costs.map((cost) => cost.discoveryBytes)),
+    missingBytes: median(costs.map((cost) => cost.missingBytes)),
+    messages: median(costs.map((cost) => cost.messages)),
+    discoveryTrips: median(costs.map((cost) => cost.discoveryTrips)),
+    trips: median(costs.map((cost) => cost.trips)),
+    exchanges: median(costs.map((cost) => cost.exchanges)),
   };
 }

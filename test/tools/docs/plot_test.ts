@@ -1,5 +1,5 @@
 /**
- * Goal: a chart shows each point where it belongs, on light and dark pages, and needs nothing else.
+ * Tests SVG chart rendering: point positions, labels and color schemes.
  *
  * @module
  */
@@ -35,15 +35,15 @@ const CHART: Chart = {
   panels: [PANEL, { ...PANEL, title: "second" }],
 };
 
-test("puts points where their values are, on a linear and on a logarithmic scale", () => {
+test("positions points correctly on linear and logarithmic scales", () => {
   const svg = plotSvg(CHART);
-  // The area reaches from 56 to 366 and from 254 up to 34.
-  expect(svg).toContain('<path class="line s1" d="M56 254L211 144L366 34"/>');
-  expect(svg).toContain('<circle class="f2" cx="211" cy="34" r="3.5"/>');
-  expect(svg).toContain('<circle class="rings s0" cx="56" cy="144" r="4"/>');
+  // The plot area spans x = 56 to 366 and y = 254 (bottom) to 34 (top).
+  expect(svg).toMatch(/class="line-1"[^>]*><path d="M56,254L211,144L366,34"/);
+  expect(svg).toMatch(/class="dots-2"[^>]*><circle r="3.5" cy="34" cx="211"/);
+  expect(svg).toMatch(/class="rings-0"[^>]*><circle r="4" cy="144" cx="56"/);
 });
 
-test("names axes, ticks, panels, colours and styles", () => {
+test("labels axes, ticks, panels and legend entries", () => {
   const svg = plotSvg(CHART);
   for (const text of [
     "robots",
@@ -57,20 +57,20 @@ test("names axes, ticks, panels, colours and styles", () => {
   ]) {
     expect(svg).toContain(`>${text}</text>`);
   }
-  expect(svg).toMatch(/<text x="211" y="272"[^>]*>100<\/text>/);
-  expect(svg).toMatch(/<text x="50" y="144"[^>]*>10<\/text>/);
+  expect(svg).toMatch(/translate\(211,254\)[^>]*>100<\/text>/);
+  expect(svg).toMatch(/translate\(56,144\)[^>]*>10<\/text>/);
   expect(svg).toContain('aria-label="what &quot;it&quot; shows"');
 });
 
-test("has its colours for light and for dark pages, and nothing from elsewhere", () => {
+test("defines light and dark colors and loads no external resources", () => {
   const svg = plotSvg(CHART);
   const [light, dark] = svg.split("@media(prefers-color-scheme:dark)");
   for (const rule of [
-    "text{fill:#",
-    ".page,.rings{fill:#",
-    ".s0{stroke:#",
-    ".f2{fill:#",
-    ".grid{stroke:#",
+    "svg{color:#",
+    '.page,[class^="rings"]{fill:#',
+    '-0"]{color:#',
+    '-1"]{color:#',
+    '-2"]{color:#',
   ]) {
     expect(light).toContain(rule);
     expect(dark).toContain(rule);
@@ -78,7 +78,7 @@ test("has its colours for light and for dark pages, and nothing from elsewhere",
   expect(svg).not.toMatch(/<script|@import|url\(|https?:\/\/(?!www\.w3\.org)/);
 });
 
-test("closes what it opens", () => {
+test("produces balanced tags and finite coordinates", () => {
   const svg = plotSvg(CHART);
   const open: string[] = [];
   for (const [, slash, name, end] of svg.matchAll(/<(\/?)([a-z]+)[^>]*?(\/?)>/g)) {

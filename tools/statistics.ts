@@ -1,10 +1,10 @@
 /**
- * Statistics for noisy samples: other processes disturb single measurements.
+ * Summary statistics for benchmarks and measurements.
  *
  * @module
  */
 
-/** The value below which the share `p` of the samples lies; NaN of none. */
+/** Returns the `p`-quantile without interpolation, or NaN if there are no samples. */
 export function quantile(samples: readonly number[], p: number): number {
   const sorted = [...samples].sort((a, b) => a - b);
   return sorted[Math.min(sorted.length - 1, Math.floor(p * sorted.length))] ?? Number.NaN;
@@ -23,6 +23,6 @@ export function mean(samples: readonly number[]): number {
 }
 
 export function standardDeviation(samples: readonly number[]): number {
-  const centre = mean(samples);
-  return Math.sqrt(mean(samples.map((sample) => (sample - centre) ** 2)));
+  const center = mean(samples);
+  return Math.sqrt(mean(samples.map((sample) => (sample - center) ** 2)));
 }

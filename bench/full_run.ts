@@ -1,5 +1,5 @@
 /**
- * The CPU usage of a real `hearsay run` whose robots know everything and continue to gossip.
+ * Measures the CPU usage of a real `hearsay run` that keeps gossiping after convergence.
  *
  * @module
  */
@@ -14,15 +14,15 @@ import { sleep } from "../robots/platform/deadline.ts";
 import { watchRun } from "../coordinator/run/watch/watch_run.ts";
 import { atMost, type BenchContext, type Row } from "./benchmark.ts";
 import { CpuMeter } from "./proc.ts";
-import { median } from "./statistics.ts";
+import { median } from "../tools/statistics.ts";
 
 const ROOT = join(import.meta.dirname, "..");
 const DAY_MS = 86_400_000;
 
-/** Enough for a hundred robots on a busy machine. */
+/** Timeout for starting 100 robots on a busy machine. */
 const START_MS_MAX = 60_000;
 
-/** After the last start the robots still learn. */
+/** Time allowed for convergence after the last robot starts. */
 const SETTLE_MS = 3000;
 
 const MEASURE_MS = 5000;
@@ -31,17 +31,17 @@ const WATCHED_ROUNDS = 5;
 
 const STOP_MS_MAX = 10_000;
 
-/** Runs `robots` robots at 10 Hz and measures while they gossip. */
-export async function wholeRun(robots: number, context: BenchContext): Promise<Row[]> {
+/** Runs `robots` robots at 10 Hz and measures their steady-state CPU usage. */
+export async function fullRunRows(robots: number, context: BenchContext): Promise<Row[]> {
   const { redisUrl, redisPid, progress } = context;
-  progress(`a whole run with ${robots} robots`);
+  progress(`full run with ${robots} robots`);
   const run = "bench-whole" as RunName;
   const dir = await mkdtemp(join(tmpdir(), "hearsay-bench-"));
   const args = ["run", "--robots", robots, "--run", run, "--redis", redisUrl, "--dir", dir];
-  const knobs = ["--quiet-ms", DAY_MS, "--timeout-ms", DAY_MS, "--json", "--log-level", "error"];
+  const flags = ["--quiet-ms", DAY_MS, "--timeout-ms", DAY_MS, "--json", "--log-level", "error"];
   const child = spawn(
     process.execPath,
-    [join(ROOT, "bin/hearsay.mjs"), ...[...args, ...knobs].map(String)],
+    [join(ROOT, "bin/hearsay.mjs"), ...[...args, ...flags].map(String)],
     { stdio: ["ignore", "ignore", "ignore"] },
   );
   const stop = (): boolean => child.kill("SIGTERM");
@@ -68,38 +68,38 @@ export async function wholeRun(robots: number, context: BenchContext): Promise<R
       return parts.map((meter) => meter.percent()) as [number, number, number];
     };
     const [inRobots, inRedis, host] = await measure();
-    const inAll = inRobots + inRedis + host;
-    // Robots and their host do the same whether somebody watches or not: only Redis has more to do. In turns, because
-    // machines get slower and quicker.
+    const total = inRobots + inRedis + host;
+    // The live page adds load only to Redis, not to the robots or the host. Interleave the
+    // measurements because machine speed drifts.
     const costs: number[] = [];
     for (let round = 0; round < (context.quick ? 1 : WATCHED_ROUNDS); round++) {
-      const [, alone] = await measure();
+      const [, unwatched] = await measure();
       const page = await watchRun({ run, redisUrl, port: 0, host: "127.0.0.1", control: false });
       const reader = await fetch(`${page.url}events`);
       const [, watched] = await measure();
       await reader.body?.cancel();
       await page.close();
-      costs.push((100 * (watched - alone)) / inAll);
+      costs.push((100 * (watched - unwatched)) / total);
     }
     return [
       {
-        what: `${robots} robots: what the run needs more while a page watches it`,
+        label: `${robots} robots: CPU overhead of the live page`,
         ours: `${median(costs).toFixed(1)} %`,
         baseline: "",
         value: median(costs),
         unit: "%",
         range: [Math.min(...costs), Math.max(...costs)],
-        mark: atMost(5),
+        target: atMost(5),
       },
       {
-        what: `${robots} robots: CPU of a whole run that gossips on, of one core`,
-        ours: `${Math.round(inAll)} %`,
+        label: `${robots} robots: full run CPU, % of one core`,
+        ours: `${Math.round(total)} %`,
         baseline: "",
-        value: inAll,
+        value: total,
         unit: "%",
       },
       {
-        what: `  of which robots ${Math.round(inRobots)} %, Redis ${Math.round(inRedis)} %, host`,
+        label: `  of which robots ${Math.round(inRobots)} %, Redis ${Math.round(inRedis)} %, host`,
         ours: `${Math.round(host)} %`,
         baseline: "",
         value: host,

@@ -1,6 +1,6 @@
 /**
- * Real robot processes in a real run, without a host: they tick by their own timers, and the run
- * does not end while it is measured.
+ * Runs real robot processes without a host. They tick on local timers, and the run stays open
+ * throughout the measurement.
  *
  * @module
  */
@@ -11,7 +11,7 @@ import { close, connect, whenReady } from "../robots/redis/connect.ts";
 import type { RunName } from "../robots/redis/keys.ts";
 import { RunStore } from "../robots/redis/run_store.ts";
 import {
-  type ChildOrder,
+  type ChildCommand,
   type ChildSettings,
   SETTINGS_VARIABLE,
 } from "../robots/process/host_protocol.ts";
@@ -26,14 +26,14 @@ export interface Program {
   readonly env: Readonly<Record<string, string>>;
 }
 
-/** A robot on a machine that starts a hundred of them. */
+/** Startup timeout per robot, allowing for 100 robots on one machine. */
 const START_MS_MAX = 30_000;
 
 const DAY_MS = 86_400_000;
 
-const placeName = (index: number): RobotId => robotId(`r${index + 1}`);
+const slotName = (index: number): RobotId => robotId(`r${index + 1}`);
 
-export class RobotCrowd {
+export class RobotPool {
   readonly #redisUrl: string;
   readonly #run: RunName;
   readonly #commands: Redis;
@@ -62,10 +62,10 @@ export class RobotCrowd {
     await store.create({ ...common, ...times, ...modes, secret });
     await store.setFaults(NO_FAULTS);
     const word = Uint8Array.of(120);
-    await store.deal(
+    await store.storeShares(
       new Map(
         Array.from({ length: robots }, (_, index) => [
-          placeName(index),
+          slotName(index),
           encodeUpdate([{ index, value: word }]),
         ]),
       ),
@@ -79,9 +79,9 @@ export class RobotCrowd {
     });
   }
 
-  /** Starts the robot of place `index`; returns after how many milliseconds it reads its inbox. */
+  /** Starts the robot in slot `index` and returns the milliseconds until its first inbox read. */
   async start(program: Program, index: number): Promise<number> {
-    const robot = placeName(index);
+    const robot = slotName(index);
     const { promise: ready, resolve } = Promise.withResolvers<number>();
     this.#waiting.set(robot, resolve);
     this.#generation += 1;
@@ -95,7 +95,7 @@ export class RobotCrowd {
       dir: tmpdir(),
       logLevel: "error",
     };
-    const bornMs = monotonicNowMs();
+    const spawnedAtMs = monotonicNowMs();
     const child = spawn(process.execPath, program.args, {
       env: { ...process.env, ...program.env, [SETTINGS_VARIABLE]: JSON.stringify(settings) },
       stdio: ["ignore", "ignore", "inherit", "ipc"],
@@ -103,25 +103,25 @@ export class RobotCrowd {
     this.#children.add(child);
     const readyAtMs = await withDeadline(ready, START_MS_MAX, `starting ${program.args.at(-1)}`);
     this.#waiting.delete(robot);
-    return readyAtMs - bornMs;
+    return readyAtMs - spawnedAtMs;
   }
 
   get pids(): number[] {
     return [...this.#children].map(({ pid }) => pid ?? 0);
   }
 
-  /** Lets every robot exit normally, because only then Node stores its compile cache. */
-  async dismiss(): Promise<void> {
-    for (const child of this.#children) child.send({ order: "stop" } satisfies ChildOrder);
-    await this.#gone();
+  /** Stops all robots gracefully, because Node writes its compile cache only on a normal exit. */
+  async stopAll(): Promise<void> {
+    for (const child of this.#children) child.send({ command: "stop" } satisfies ChildCommand);
+    await this.#waitForExit();
   }
 
   async clear(): Promise<void> {
     this.#killAll();
-    await this.#gone();
+    await this.#waitForExit();
   }
 
-  async #gone(): Promise<void> {
+  async #waitForExit(): Promise<void> {
     const exits = [...this.#children].map((child) => {
       const { promise, resolve } = Promise.withResolvers<void>();
       if (child.exitCode !== null || child.signalCode !== null) resolve();

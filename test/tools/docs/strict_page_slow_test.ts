@@ -1,13 +1,11 @@
-/**
- * Goal: what docs/strict.md lists is what strict says today.
- */
+/** Tests that docs/strict.md is up to date. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 
 import { strictPage } from "../../../tools/docs/strict_page.ts";
 
-it("docs/strict.md is what npm run strict writes", () => {
+it("docs/strict.md matches the output of npm run strict", () => {
   expect(readFileSync(join(import.meta.dirname, "../../../docs/strict.md"), "utf8")).toBe(
     strictPage(),
   );

@@ -1,0 +1,40 @@
+/**
+ * Tests prebuilding page scripts and loading them without their sources.
+ */
+import { globSync, readFileSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { pathToFileURL } from "node:url";
+import { expect, test } from "vitest";
+
+import { bundleScript, loadPageScript } from "../../coordinator/ui/web/page_script.ts";
+import { bundlePages } from "../../tools/bundle_pages.ts";
+import { tempDirectory } from "../support/hearsay.ts";
+
+const ROOT = join(import.meta.dirname, "../..");
+
+function load(root: string, entry: string): Promise<string> {
+  return loadPageScript(pathToFileURL(join(root, entry)));
+}
+
+test("prebuilds every script that a page loads, for both source and compiled trees", async () => {
+  const entries = globSync("{apps,cli,coordinator}/**/*.ts", { cwd: ROOT }).flatMap((path) => {
+    const calls = readFileSync(join(ROOT, path), "utf8").matchAll(
+      /loadPageScript\(\s*new URL\("(.+?)"/g,
+    );
+    return [...calls].map(([, entry]) => join(dirname(path), entry!));
+  });
+  const out = tempDirectory();
+  await bundlePages(out);
+  expect(globSync("**/*.js", { cwd: out })).toHaveLength(entries.length);
+  for (const entry of entries) {
+    const onDemand = await load(ROOT, entry);
+    expect(await load(out, entry)).toBe(onDemand);
+    expect(await load(out, entry.replace(/ts$/, "js"))).toBe(onDemand);
+  }
+});
+
+test("rejects a page script that imports a Node module", async () => {
+  const entry = join(tempDirectory(), "main.ts");
+  writeFileSync(entry, 'import { readFileSync } from "node:fs"; readFileSync("x");');
+  await expect(bundleScript(entry)).rejects.toThrow("node:fs");
+});
