@@ -1,24 +1,46 @@
 import { defineConfig } from "vitest/config";
 
-/** Ends what hangs. Nothing else: the slowest machine with the most other work needs less. */
-const HANG_MS = 600_000;
+const SMOKE = ["test/smoke/*_test.ts"];
+const E2E = ["test/e2e/**/*_test.ts", "test/**/*_{e2e,slow}_test.ts"];
 
-/** `--mode long` is `npm run test:long`: every test, and those that sweep try all that they can. */
+/** See CONTRIBUTING.md for the tiers. `--mode long` runs the full range of seeds. */
 export default defineConfig(({ mode }) => {
   const isLong = mode === "long";
-  const hangMs = isLong ? 10 * HANG_MS : HANG_MS;
+  const common = (timeoutMs: number) => ({
+    provide: { isLong },
+    // The CLI's suggested commands depend on the npm script that started it.
+    env: { npm_lifecycle_event: "test" },
+    testTimeout: isLong ? 6_000_000 : timeoutMs,
+    hookTimeout: isLong ? 6_000_000 : timeoutMs,
+  });
+  const withRedis = {
+    ...common(600_000),
+    globalSetup: ["test/support/global_setup.ts"],
+    // These tests often wait for other processes, so four files fit on two cores.
+    maxWorkers: 4,
+    sequence: { groupOrder: 1 },
+  };
   return {
     test: {
-      include: ["test/**/*_test.ts"],
-      exclude: isLong ? [] : ["test/**/*_long_test.ts"],
-      provide: { isLong },
-      globalSetup: ["test/support/global_setup.ts"],
-      // Most tests wait for processes, so that two cores carry more than two files.
-      maxWorkers: 4,
-      // Suggested commands must not depend on who runs the tests.
-      env: { npm_lifecycle_event: "test" },
-      testTimeout: hangMs,
-      hookTimeout: hangMs,
+      reporters: ["minimal"],
+      silent: "passed-only",
+      projects: [
+        {
+          test: {
+            ...common(30_000),
+            name: "unit",
+            include: ["test/**/*_test.ts"],
+            exclude: [...SMOKE, ...E2E],
+            setupFiles: ["test/support/forbid_processes.ts"],
+            maxWorkers: "100%",
+            // Starting a worker takes longer than running most unit test files.
+            isolate: false,
+            unstubEnvs: true,
+          },
+        },
+        { test: { ...withRedis, name: "smoke", include: SMOKE } },
+        { test: { ...withRedis, name: "e2e", include: E2E } },
+      ],
     },
   };
 });

@@ -1,5 +1,6 @@
 /**
- * Goal: the house stays as ARCHITECTURE.md draws it, and the rules that hold it can fail.
+ * Tests that the project follows the rules in ARCHITECTURE.md and that each rule detects
+ * violations.
  */
 import { globSync, readFileSync } from "node:fs";
 import { join, posix, sep } from "node:path";
@@ -23,10 +24,10 @@ function project(): Files {
   return new Map(files as [string, string][]);
 }
 
-const HEADER = "/**\n * What it is.\n *\n * @module\n */\n";
+const HEADER = "/**\n * Description.\n *\n * @module\n */\n";
 
-/** What the rules say of these files; each gets a header unless it says `bare`. */
-function said(files: Record<string, string>, header = HEADER): string[] {
+/** Prepends `header` to each file and returns the rule violations. */
+function check(files: Record<string, string>, header = HEADER): string[] {
   return violationsOf(
     new Map(Object.entries(files).map(([path, source]) => [path, header + source])),
   );
@@ -35,13 +36,13 @@ function said(files: Record<string, string>, header = HEADER): string[] {
 /** Returns whether the rules allow a file in directory `from` to import one in `to`. */
 function allowsImport(from: string, to: string): boolean {
   const source = `import "./${posix.relative(from, to)}/b.ts";`;
-  return said({ [`${from}/a.ts`]: source, [`${to}/b.ts`]: "" }).length === 0;
+  return check({ [`${from}/a.ts`]: source, [`${to}/b.ts`]: "" }).length === 0;
 }
 
-describe("this project", () => {
+describe("project architecture", () => {
   const files = project();
 
-  it("is looked at as a whole", () => {
+  it("scans files from all source directories", () => {
     expect(files.has("robots/engine/robot.ts")).toBe(true);
     expect(files.has("cli/main.ts")).toBe(true);
     expect(files.has("bin/hearsay.mjs")).toBe(true);
@@ -49,22 +50,24 @@ describe("this project", () => {
     expect(files.size).toBeGreaterThan(100);
   });
 
-  it("breaks none of its rules", () => {
+  it("has no rule violations", () => {
     expect(violationsOf(files)).toEqual([]);
   });
 });
 
-describe("direction of imports", () => {
-  const rooms = ["crdt", "reconcile", "engine", "transport", "faults", "runtime", "secret"];
-  const pairs = rooms.flatMap((low, i) => rooms.slice(i + 1).map((high) => [low, high] as const));
+describe("import rules", () => {
+  const directories = ["crdt", "reconcile", "engine", "transport", "faults", "runtime", "secret"];
+  const pairs = directories.flatMap((low, i) =>
+    directories.slice(i + 1).map((high) => [low, high] as const),
+  );
 
-  it.each(pairs)("%s must not import %s, which may import it", (low, high) => {
+  it.each(pairs)("forbids %s from importing %s and allows the reverse", (low, high) => {
     const a = `robots/${low}/a.ts`;
     const b = `robots/${high}/b.ts`;
-    expect(said({ [a]: `import { x } from "../${high}/b.ts";`, [b]: "" })).toEqual([
-      `${a}: it must not import ${b}`,
+    expect(check({ [a]: `import { x } from "../${high}/b.ts";`, [b]: "" })).toEqual([
+      `${a}: must not import ${b}`,
     ]);
-    expect(said({ [b]: `import { x } from "../${low}/a.ts";`, [a]: "" })).toEqual([]);
+    expect(check({ [b]: `import { x } from "../${low}/a.ts";`, [a]: "" })).toEqual([]);
   });
 
   it.each([
@@ -74,15 +77,15 @@ describe("direction of imports", () => {
     `type X = import("../engine/b.ts").X;`,
     `function f(x: import("../engine/b.ts").X[]) {}`,
     `const x = await import("../engine/b.ts");`,
-  ])("holds for %s, too", (source) => {
-    expect(said({ "robots/crdt/a.ts": source, "robots/engine/b.ts": "" })).toEqual([
-      "robots/crdt/a.ts: it must not import robots/engine/b.ts",
+  ])("detects an upward import written as %s", (source) => {
+    expect(check({ "robots/crdt/a.ts": source, "robots/engine/b.ts": "" })).toEqual([
+      "robots/crdt/a.ts: must not import robots/engine/b.ts",
     ]);
   });
 
-  it("lets scores and chat use the mesh and not each other, and the coordinator all robots", () => {
+  it("rejects imports between apps and from robots to the coordinator", () => {
     expect(
-      said({
+      check({
         "apps/chat/a.ts": `import { x } from "../../robots/mesh/b.ts"; import "../scores/e.ts";`,
         "apps/scores/e.ts": "",
         "robots/mesh/b.ts": `import { x } from "../../coordinator/run/c.ts";`,
@@ -91,9 +94,9 @@ describe("direction of imports", () => {
         "robots/crdt/d.ts": "",
       }),
     ).toEqual([
-      "apps/chat/a.ts: it must not import apps/scores/e.ts",
-      "robots/mesh/b.ts: imports in a circle: robots/mesh/b.ts -> coordinator/run/c.ts -> robots/mod.ts -> robots/mesh/b.ts",
-      "robots/mesh/b.ts: it must not import coordinator/run/c.ts",
+      "apps/chat/a.ts: must not import apps/scores/e.ts",
+      "robots/mesh/b.ts: import cycle: robots/mesh/b.ts -> coordinator/run/c.ts -> robots/mod.ts -> robots/mesh/b.ts",
+      "robots/mesh/b.ts: must not import coordinator/run/c.ts",
     ]);
   });
 
@@ -120,64 +123,67 @@ describe("direction of imports", () => {
     expect(allowsImport(from, to)).toBe(false);
   });
 
-  it("gives every file of the coordinator a room", () => {
+  it("rejects imports from a coordinator file that belongs to no layer", () => {
     const files = { "coordinator/a.ts": `import "./run/b.ts";`, "coordinator/run/b.ts": "" };
-    expect(said(files)).toEqual(["coordinator/a.ts: it must not import coordinator/run/b.ts"]);
+    expect(check(files)).toEqual(["coordinator/a.ts: must not import coordinator/run/b.ts"]);
   });
 
-  it("lets bytes begin at the transport", () => {
+  it("allows the wire format only in impure modules at or above the transport layer", () => {
     const gen = { "proto/gen/hearsay.js": "" };
     const source = `import { hearsay } from "../../proto/gen/hearsay.js";`;
-    expect(said({ ...gen, "robots/engine/a.ts": source })).toEqual([
-      "robots/engine/a.ts: it must not import proto/gen/hearsay.js",
+    expect(check({ ...gen, "robots/engine/a.ts": source })).toEqual([
+      "robots/engine/a.ts: must not import proto/gen/hearsay.js",
     ]);
-    expect(said({ ...gen, "robots/transport/a.ts": source })).toEqual([]);
+    expect(check({ ...gen, "robots/transport/a.ts": source })).toEqual([]);
     expect(
-      said({ ...gen, "coordinator/workbench/checkers/a.ts": source.replace("../", "../../") }),
-    ).toEqual(["coordinator/workbench/checkers/a.ts: it must not import proto/gen/hearsay.js"]);
+      check({ ...gen, "coordinator/workbench/checkers/a.ts": source.replace("../", "../../") }),
+    ).toEqual(["coordinator/workbench/checkers/a.ts: must not import proto/gen/hearsay.js"]);
   });
 
-  it("keeps checkers from the rest of the coordinator", () => {
+  it("rejects checkers that import other coordinator code", () => {
     const source = `import "../../run/run.ts"; import "../../../robots/engine/b.ts";`;
     const others = { "coordinator/run/run.ts": "", "robots/engine/b.ts": "" };
-    expect(said({ "coordinator/workbench/checkers/a.ts": source, ...others })).toEqual([
-      "coordinator/workbench/checkers/a.ts: it must not import coordinator/run/run.ts",
+    expect(check({ "coordinator/workbench/checkers/a.ts": source, ...others })).toEqual([
+      "coordinator/workbench/checkers/a.ts: must not import coordinator/run/run.ts",
     ]);
   });
 
-  it("lets nothing depend on tests and benches", () => {
+  it("rejects source files that import tests or benchmarks", () => {
     const others = { "test/support/t.ts": "", "bench/b.ts": "" };
     const source = `import "../test/support/t.ts"; import "../bench/b.ts";`;
-    expect(said({ "coordinator/a.ts": source, ...others })).toEqual([
-      "coordinator/a.ts: it must not import bench/b.ts",
-      "coordinator/a.ts: it must not import test/support/t.ts",
+    expect(check({ "coordinator/a.ts": source, ...others })).toEqual([
+      "coordinator/a.ts: must not import bench/b.ts",
+      "coordinator/a.ts: must not import test/support/t.ts",
     ]);
-    expect(said({ "bench/a.ts": `import "../test/support/t.ts";`, ...others })).toHaveLength(1);
-    expect(said({ "test/a_test.ts": source, ...others })).toEqual([]);
+    expect(check({ "bench/a.ts": `import "../test/support/t.ts";`, ...others })).toHaveLength(1);
+    expect(check({ "test/a_test.ts": source, ...others })).toEqual([]);
   });
 
-  it("has no circles, however long, and finds each file that is not there", () => {
+  it("reports indirect import cycles and missing files", () => {
     expect(
-      said({
+      check({
         "robots/crdt/a.ts": `import "./b.ts";`,
         "robots/crdt/b.ts": `import type { C } from "./c.ts";`,
         "robots/crdt/c.ts": `import "./a.ts"; import "./none.ts";`,
       }),
     ).toEqual([
-      "robots/crdt/a.ts: imports in a circle: robots/crdt/a.ts -> robots/crdt/b.ts -> robots/crdt/c.ts -> robots/crdt/a.ts",
-      "robots/crdt/c.ts: there is no robots/crdt/none.ts",
+      "robots/crdt/a.ts: import cycle: robots/crdt/a.ts -> robots/crdt/b.ts -> robots/crdt/c.ts -> robots/crdt/a.ts",
+      "robots/crdt/c.ts: cannot resolve robots/crdt/none.ts",
     ]);
   });
 
-  it.each(["./b", "./b.js", "."])("refuses an import without its ending: %s", (specifier) => {
-    const files = { "robots/crdt/a.ts": `import "${specifier}";`, "robots/crdt/b.ts": "" };
-    expect(said(files)).toEqual([
-      `robots/crdt/a.ts: an import must name the file with its ending: ${specifier}`,
-    ]);
-  });
+  it.each(["./b", "./b.js", "."])(
+    "rejects an import without the .ts extension: %s",
+    (specifier) => {
+      const files = { "robots/crdt/a.ts": `import "${specifier}";`, "robots/crdt/b.ts": "" };
+      expect(check(files)).toEqual([
+        `robots/crdt/a.ts: import must include the source file extension: ${specifier}`,
+      ]);
+    },
+  );
 });
 
-describe("purity", () => {
+describe("pure modules", () => {
   const path = "robots/engine/a.ts";
 
   it.each([
@@ -201,9 +207,9 @@ describe("purity", () => {
     ["performance", "const x = (performance as Clock).now();"],
     ["performance", "function f(now = performance) {}"],
     ["Math.random", "const text = `${Math.random()}`;"],
-  ])("must not use %s: %s", (name, source) => {
-    expect(said({ [path]: source })).toEqual([`${path}: a pure room must not use ${name}`]);
-    expect(said({ "robots/runtime/a.ts": source })).toEqual([]);
+  ])("rejects use of %s: %s", (name, source) => {
+    expect(check({ [path]: source })).toEqual([`${path}: a pure module must not use ${name}`]);
+    expect(check({ "robots/runtime/a.ts": source })).toEqual([]);
   });
 
   it.each([
@@ -215,102 +221,102 @@ describe("purity", () => {
     "const x = Math.max(1, Math.imul(2, 3));",
     "class A { process = 1; }",
     'import { performance } from "./clock.ts"; performance();',
-  ])("takes %s", (source) => {
-    expect(said({ [path]: source, "robots/engine/clock.ts": "" })).toEqual([]);
+  ])("accepts %s", (source) => {
+    expect(check({ [path]: source, "robots/engine/clock.ts": "" })).toEqual([]);
   });
 
-  it.each(["node:fs", "node:crypto", "ioredis", "pino"])("must not import %s", (specifier) => {
-    for (const room of [
+  it.each(["node:fs", "node:crypto", "ioredis", "pino"])("rejects an import of %s", (specifier) => {
+    for (const directory of [
       "robots/crdt",
       "robots/reconcile",
       "robots/engine",
       "coordinator/workbench/checkers",
     ]) {
       const source = `import type { x } from "${specifier}";`;
-      expect(said({ [`${room}/a.ts`]: source })).toEqual([
-        `${room}/a.ts: a pure room must not import ${specifier}`,
+      expect(check({ [`${directory}/a.ts`]: source })).toEqual([
+        `${directory}/a.ts: a pure module must not import ${specifier}`,
       ]);
     }
   });
 
-  it("takes a package that is pure itself, and no computed import", () => {
-    expect(said({ [path]: 'import { x } from "pure-rand/generator/x";' })).toEqual([]);
-    expect(said({ [path]: "await import(name);" })).toEqual([
-      `${path}: a pure room must not compute imports`,
+  it("accepts pure packages and rejects computed imports", () => {
+    expect(check({ [path]: 'import { x } from "pure-rand/generator/x";' })).toEqual([]);
+    expect(check({ [path]: "await import(name);" })).toEqual([
+      `${path}: a pure module must not compute imports`,
     ]);
   });
 });
 
-describe("numbers of nodes", () => {
+describe("big-integer JSON rule", () => {
   it.each(["JSON.parse(line);", "const text = JSON.stringify(body);"])(
-    "are not for %s",
+    "rejects %s in code that handles node messages",
     (source) => {
       const path = "coordinator/workbench/a.ts";
-      expect(said({ [path]: source })).toEqual([
-        `${path}: parseJson and stringifyJson must take the place of JSON, which rounds numbers`,
+      expect(check({ [path]: source })).toEqual([
+        `${path}: use parseJson and stringifyJson instead of JSON, which rounds big integers`,
       ]);
-      expect(said({ "coordinator/a.ts": source })).toEqual([]);
+      expect(check({ "coordinator/a.ts": source })).toEqual([]);
     },
   );
 });
 
-describe("names of keys", () => {
+describe("Redis key rule", () => {
   it.each(["`hearsay:${run}:inbox`", '"hearsay:*"', '"{hearsay:demo}"', "f`hearsay:x`"])(
-    "are built in one file, not from %s",
+    "rejects the key literal %s outside keys.ts",
     (text) => {
-      expect(said({ "coordinator/a.ts": `const key = ${text};` })).toHaveLength(1);
-      expect(said({ "robots/runtime/a.ts": `const key = ${text};` })).toHaveLength(1);
-      expect(said({ "apps/chat/a.ts": `const key = ${text};` })).toHaveLength(1);
-      expect(said({ "cli/a.ts": `const key = ${text};` })).toHaveLength(1);
-      expect(said({ "robots/redis/keys.ts": `const key = ${text};` })).toEqual([]);
+      expect(check({ "coordinator/a.ts": `const key = ${text};` })).toHaveLength(1);
+      expect(check({ "robots/runtime/a.ts": `const key = ${text};` })).toHaveLength(1);
+      expect(check({ "apps/chat/a.ts": `const key = ${text};` })).toHaveLength(1);
+      expect(check({ "cli/a.ts": `const key = ${text};` })).toHaveLength(1);
+      expect(check({ "robots/redis/keys.ts": `const key = ${text};` })).toEqual([]);
     },
   );
 
-  it("are not what people read", () => {
+  it("ignores error message prefixes and comments", () => {
     const source = "const line = `hearsay: ${reason}`; // hearsay:demo:events";
-    expect(said({ "coordinator/a.ts": source })).toEqual([]);
+    expect(check({ "coordinator/a.ts": source })).toEqual([]);
   });
 });
 
-describe("start-up of a robot", () => {
+describe("robot startup rule", () => {
   const program = "robots/main.ts";
 
-  it("loads no package that it does not need, by whatever way", () => {
+  it("rejects a transitive import of a heavy package", () => {
     const files = {
       [program]: `import "./process/a.ts";`,
       "robots/process/a.ts": `export { type X } from "./b.ts";`,
       "robots/process/b.ts": `import { z } from "zod/mini";`,
     };
-    expect(said(files)).toEqual([
-      `${program}: it must not load zod/mini: ${program} -> robots/process/a.ts -> robots/process/b.ts`,
+    expect(check(files)).toEqual([
+      `${program}: must not load zod/mini: ${program} -> robots/process/a.ts -> robots/process/b.ts`,
     ]);
   });
 
-  it("may know types of such packages, and load some of them later", () => {
+  it("allows type-only and dynamic imports of heavy packages", () => {
     const files = {
       [program]: `import type { Job } from "bullmq"; import type { A } from "./process/a.ts"; await import("./process/b.ts");`,
       "robots/process/a.ts": `import "commander";`,
       "robots/process/b.ts": `import "zod";`,
     };
-    expect(said(files)).toEqual([]);
+    expect(check(files)).toEqual([]);
   });
 });
 
-describe("looks", () => {
-  it("wants snake_case", () => {
+describe("file conventions", () => {
+  it("requires snake_case paths", () => {
     for (const path of ["bench/aB.ts", "bench/a-b.ts", "bench/Sub/a.ts", "bench/_a.ts"]) {
-      expect(said({ [path]: "" })).toEqual([`${path}: its name must be snake_case`]);
+      expect(check({ [path]: "" })).toEqual([`${path}: path must be snake_case`]);
     }
-    expect(said({ "bench/a_b2.ts": "" })).toEqual([]);
+    expect(check({ "bench/a_b2.ts": "" })).toEqual([]);
   });
 
-  it("wants a header that says what a module is", () => {
+  it("requires a @module header in source files", () => {
     for (const header of ["", "// @module\n", "/** Not here. */\n/** @module */\n"]) {
-      expect(said({ "robots/crdt/a.ts": "f();" }, header)).toEqual([
-        "robots/crdt/a.ts: it must begin with a doc comment that has @module",
+      expect(check({ "robots/crdt/a.ts": "f();" }, header)).toEqual([
+        "robots/crdt/a.ts: must begin with a @module doc comment",
       ]);
     }
-    expect(said({ "apps/chat/a.ts": "", "cli/a.ts": "" }, "")).toHaveLength(2);
-    expect(said({ "test/a_test.ts": "f();" }, "")).toEqual([]);
+    expect(check({ "apps/chat/a.ts": "", "cli/a.ts": "" }, "")).toHaveLength(2);
+    expect(check({ "test/a_test.ts": "f();" }, "")).toEqual([]);
   });
 });

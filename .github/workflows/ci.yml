@@ -21,11 +21,11 @@ jobs:
       fail-fast: false
       matrix:
         os: [ubuntu-latest, macos-latest]
-        # 22 means its newest release, and so at least the 22.18 that runs TypeScript.
+        # "22" resolves to the latest 22.x, which satisfies the 22.18 minimum.
         node: ["22", "24", "26"]
         redis: [package]
         include:
-          # The newcomer: nothing there, so everything is brought along.
+          # Fresh machines: setup must provide Redis, and on Node 20 a newer Node.
           - os: ubuntu-latest
             node: "20"
             redis: none
@@ -50,12 +50,6 @@ jobs:
       - name: Install Redis (macOS)
         if: runner.os == 'macOS'
         run: brew install redis
-      - name: Test this Node, not the one that npm brings along
-        if: matrix.redis == 'package'
-        run: |
-          node bin/setup.mjs
-          rm -f node_modules/.bin/node
-          npm exec --call 'node --version'
       - name: Gate
         run: .ci/run
 
@@ -67,5 +61,5 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
-      - name: Ten robots, a kill, a second up
+      - name: Test the Compose setup
         run: test/docker/check.sh

@@ -46,18 +46,18 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
-      # An old one on purpose: hearsay brings its own.
+      # Use an old Node on purpose, to check that setup installs a newer one.
       - uses: actions/setup-node@v6
         with:
           node-version: "20"
           cache: npm
-      - name: Real time, as the reference runs it
+      - name: Real time, official settings
         run: npm run glomers -- --only "${{ matrix.row }}"
       - name: Twenty seeds in virtual time, strict
         run: npm run glomers -- --only "${{ matrix.row }}" --virtual --strict --seeds 20
-      - name: Twenty seeds with more faults
+      - name: Twenty seeds with extra faults
         run: npm run glomers -- --only "${{ matrix.row }}" --virtual --strict --seeds 20 --nemesis partition,one-way,kill,pause --loss 0.1 --duplicate 0.1
-      - name: Keep what failed
+      - name: Upload results on failure
         if: failure()
         uses: actions/upload-artifact@v5
         with:
@@ -108,7 +108,7 @@ jobs:
         with:
           distribution: temurin
           java-version: "21"
-      - name: Install hearsay, and what Maelstrom draws with
+      - name: Install hearsay and Maelstrom's plotting tools
         run: |
           node bin/setup.mjs
           sudo apt-get update -qq
@@ -118,12 +118,12 @@ jobs:
           curl --fail --silent --show-error --location --retry 3 --output maelstrom.tar.bz2 "$MAELSTROM_URL"
           echo "$MAELSTROM_SHA256  maelstrom.tar.bz2" | sha256sum --check
           tar -xjf maelstrom.tar.bz2
-      - name: Run the row as Maelstrom's own command line
+      - name: Run the row under Maelstrom
         run: |
           command=$(node bin/hearsay.mjs glomers --only "${{ matrix.row }}" --print-maelstrom)
           echo "$command"
           $command
-      - name: Keep what failed
+      - name: Upload results on failure
         if: failure()
         uses: actions/upload-artifact@v5
         with:

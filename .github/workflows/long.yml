@@ -10,7 +10,7 @@ permissions:
 
 jobs:
   test:
-    name: every test with all its seeds
+    name: All tests with full seed ranges
     runs-on: ubuntu-latest
     timeout-minutes: 90
     steps:

@@ -1,6 +1,4 @@
-/**
- * Goal: the name of a run can be used again, and a run that lives is never lost by it.
- */
+/** Tests that `--again` reuses a run name without destroying an active run. */
 import { once } from "node:events";
 import { readdir } from "node:fs/promises";
 import { expect, test } from "vitest";
@@ -12,25 +10,25 @@ import { freshRun } from "../support/redis.ts";
 
 const QUICK = ["--robots", "1", "--gossip-ms", "20", "--quiet-ms", "0"];
 
-test("--again replaces a run that has ended, or whose processes are dead, and no other", async () => {
+test("--again replaces a finished or crashed run but not an active one", async () => {
   const run = freshRun();
   const directory = tempDirectory();
   const shared = onSharedRedis(run, directory);
   const store = await openStore(run);
   const state = (): Promise<string | null> => store.redis.hget(store.keys.run, "state");
 
-  const lasting = startHearsay(["run", ...shared, ...QUICK, "--quiet-ms", "3600000"]);
+  const activeRun = startHearsay(["run", ...shared, ...QUICK, "--quiet-ms", "3600000"]);
   await eventually(async () => (await state()) === "running");
   const refused = await hearsay(["run", ...shared, ...QUICK, "--again"]);
   expect(refused).toMatchObject({ code: 1 });
   expect(refused.stderr).toMatch(
-    /^hearsay: cannot start because the run name is in use: .* is watched by .*\/\d+; .*\n$/,
+    /^hearsay: cannot start: the run name is in use \(.* is coordinated by .*\/\d+\); .*\n$/,
   );
   expect(await state()).toBe("running");
 
-  const gone = once(lasting.process, "exit");
-  lasting.process.kill("SIGKILL");
-  await gone;
+  const exited = once(activeRun.process, "exit");
+  activeRun.process.kill("SIGKILL");
+  await exited;
   await store.redis.set(`${store.keys.prefix}leftover`, "of the first run");
   for (const left of [0, 0]) {
     expect(await hearsay(["run", ...shared, ...QUICK, "--again"])).toMatchObject({ code: 0 });
@@ -41,8 +39,8 @@ test("--again replaces a run that has ended, or whose processes are dead, and no
   expect(names).toEqual([run, stamped, stamped]);
 }, 180_000);
 
-test("a robot that is kept says in one line that its address is none, and ends for good", async () => {
+test("robot --again prints one error line and exits with 0 for an invalid Redis URL", async () => {
   const robot = await hearsay(["robot", "x", "--again", "--redis", "http://127.0.0.1"]);
   expect(robot).toMatchObject({ code: 0 });
-  expect(robot.stderr).toMatch(/^hearsay: cannot use this Redis URL.*\n$/);
+  expect(robot.stderr).toMatch(/^hearsay: invalid Redis URL.*\n$/);
 });

@@ -1,6 +1,4 @@
-/**
- * Goal: a message that was acknowledged outlives kill -9.
- */
+/** Tests that acknowledged chat messages survive SIGKILL. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
@@ -16,23 +14,23 @@ const WRITER = join(import.meta.dirname, "../support/chat_writer.ts");
 
 const KILLS = runs(3, 100);
 
-it(`loses nothing over ${KILLS} kills`, async () => {
+it(`loses no acknowledged message across ${KILLS} kills`, async () => {
   const directory = join(tempDirectory(), "chat");
   const acknowledged = new Set<string>();
   for (let generation = 1; generation <= KILLS; generation++) {
     const writer = spawn(process.execPath, [WRITER, directory, String(generation)], {
       stdio: ["ignore", "pipe", "inherit"],
     });
-    const ended = once(writer, "exit");
+    const exited = once(writer, "exit");
     let count = 0;
     for await (const key of createInterface(writer.stdout)) {
       acknowledged.add(key);
-      // At another moment of a write each time.
+      // Vary the point at which the writer is killed.
       if (++count === 20 + 7 * generation) writer.kill("SIGKILL");
     }
-    expect(await ended).toEqual([null, "SIGKILL"]);
-    const kept = new Set(Array.from(readJournal(directory), eventKey));
-    expect([...acknowledged].filter((key) => !kept.has(key))).toEqual([]);
+    expect(await exited).toEqual([null, "SIGKILL"]);
+    const persisted = new Set(Array.from(readJournal(directory), eventKey));
+    expect([...acknowledged].filter((key) => !persisted.has(key))).toEqual([]);
   }
   expect(acknowledged.size).toBeGreaterThan(20 * KILLS);
 });

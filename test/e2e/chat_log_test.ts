@@ -1,6 +1,4 @@
-/**
- * Goal: people can read and search what a chat has kept.
- */
+/** Tests `hearsay chat log`. */
 import { join } from "node:path";
 import { expect, it } from "vitest";
 
@@ -13,13 +11,13 @@ async function log(...args: readonly string[]): Promise<string> {
   return stdout + stderr;
 }
 
-it("prints it decoded, finds, and says in one line what is wrong", async () => {
+it("prints and searches the journal, and reports errors on one line", async () => {
   expect(await log(DIRECTORY)).toBe(
     [
       "2023-11-14 22:13:20  Ann joined as Ann",
       "2020-09-13 12:26:40  Rob joined as Βοb 👋🏽",
       "2023-11-14 22:13:20  Ann: שלום",
-      "2020-09-13 12:26:40  Rob took the name Rob",
+      "2020-09-13 12:26:40  Rob is now known as Rob",
       "2023-11-14 22:13:20  Ann: ",
       "2020-09-13 12:26:40  Rob left",
       "",
@@ -30,6 +28,6 @@ it("prints it decoded, finds, and says in one line what is wrong", async () => {
   );
   const found = JSON.parse(await log(DIRECTORY, "--search", "לו", "--json")) as unknown;
   expect(found).toMatchObject({ kind: "message", author: "ann.1", seq: 2, text: "שלום" });
-  expect(await log("/nowhere")).toMatch(/^hearsay: cannot read \/nowhere because .*\n$/);
-  expect(await log()).toBe("hearsay: missing required argument 'folder'\n");
+  expect(await log("/nowhere")).toMatch(/^hearsay: cannot read \/nowhere: .*\n$/);
+  expect(await log()).toBe("hearsay: missing required argument 'directory'\n");
 });

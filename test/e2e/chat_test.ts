@@ -1,48 +1,55 @@
 /**
- * Goal: two people at real terminals have the same conversation in the end, though a third of all datagrams get lost,
- * a fifth come twice, and the network is cut for a while; and each sees meanwhile what is missing.
+ * Tests that two chat terminals converge despite 30% datagram loss, 20% duplication and a temporary
+ * partition.
  */
 import { describe, expect, test } from "vitest";
 
-import { ChatPerson } from "../support/chat_person.ts";
+import { ChatUser } from "../support/chat_user.ts";
 import { eventually } from "../support/eventually.ts";
 import { freePorts } from "../support/free_ports.ts";
 import { hearsay, startHearsay } from "../support/hearsay.ts";
 import { noPseudoTerminal } from "../support/pseudo_terminal.ts";
 
 describe.skipIf(noPseudoTerminal())(`hearsay chat on terminals (${noPseudoTerminal()})`, () => {
-  test("shows two people the same, after loss, duplication and a cut that heals", async () => {
+  test("shows both users the same conversation after loss, duplication and a healed partition", async () => {
     const [one, two] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`) as [string, string];
-    const alice = new ChatPerson("--as", "alice", "--bind", one, "--peer", two);
-    const bob = new ChatPerson("--as", "bob", "--bind", two, "--peer", one);
-    await Promise.all([alice.sees("bob          has joined"), bob.sees("alice        has joined")]);
+    const alice = new ChatUser("--as", "alice", "--bind", one, "--peer", two);
+    const bob = new ChatUser("--as", "bob", "--bind", two, "--peer", one);
+    await Promise.all([
+      alice.waitFor("bob          has joined"),
+      bob.waitFor("alice        has joined"),
+    ]);
     for (const person of [alice, bob]) {
       person.type("/faults loss 0.3 duplicate 0.2");
-      await person.sees("lose 30 % of messages");
+      await person.waitFor("drop 30 % of messages");
     }
     alice.type("question 1");
-    await bob.sees("question 1");
+    await bob.waitFor("question 1");
     bob.type("answer 1");
-    await alice.sees("answer 1");
+    await alice.waitFor("answer 1");
     bob.type("/partition");
-    await bob.sees("cut off from everybody");
+    await bob.waitFor("partitioned from all peers");
     for (const person of [alice, bob]) for (let i = 1; i <= 5; i++) person.type(`apart ${i}`);
-    await Promise.all([alice.sees("apart 5"), bob.sees("apart 5")]);
-    expect(alice.talk).not.toEqual(bob.talk);
+    await Promise.all([alice.waitFor("apart 5"), bob.waitFor("apart 5")]);
+    expect(alice.transcript).not.toEqual(bob.transcript);
     bob.type("/heal");
-    await eventually(() => alice.talk.length === 14 && bob.talk.length === 14);
-    await Promise.all([alice, bob].map((person) => person.sees("stable: nothing is missing")));
-    expect(alice.talk).toEqual(bob.talk);
-    const own = (name: string) => alice.talk.filter((line) => line.startsWith(name));
+    await eventually(() => alice.transcript.length === 14 && bob.transcript.length === 14);
+    await Promise.all([alice, bob].map((person) => person.waitFor("stable: no known gaps")));
+    expect(alice.transcript).toEqual(bob.transcript);
+    const linesBy = (name: string) => alice.transcript.filter((line) => line.startsWith(name));
     const apart = [1, 2, 3, 4, 5].map((i) => `apart ${i}`);
-    expect(own("alice").map((line) => line.slice(13))).toEqual([
+    expect(linesBy("alice").map((line) => line.slice(13))).toEqual([
       "has joined",
       "question 1",
       ...apart,
     ]);
-    expect(own("bob").map((line) => line.slice(13))).toEqual(["has joined", "answer 1", ...apart]);
-    expect(alice.talk.findIndex((line) => line.includes("question 1"))).toBeLessThan(
-      alice.talk.findIndex((line) => line.includes("answer 1")),
+    expect(linesBy("bob").map((line) => line.slice(13))).toEqual([
+      "has joined",
+      "answer 1",
+      ...apart,
+    ]);
+    expect(alice.transcript.findIndex((line) => line.includes("question 1"))).toBeLessThan(
+      alice.transcript.findIndex((line) => line.includes("answer 1")),
     );
     for (const person of [alice, bob]) {
       person.type("/quit");
@@ -50,22 +57,22 @@ describe.skipIf(noPseudoTerminal())(`hearsay chat on terminals (${noPseudoTermin
     }
   });
 
-  test("shows what programs say, too", async () => {
+  test("shows messages from `chat bots` and `chat say`", async () => {
     const [port] = await freePorts(1);
-    const place = `127.0.0.1:${port}`;
-    const alice = new ChatPerson("--as", "alice", "--bind", place);
-    await alice.sees("alice        has joined");
-    const other = ["--peer", place, "--bind", "127.0.0.1:0"];
+    const address = `127.0.0.1:${port}`;
+    const alice = new ChatUser("--as", "alice", "--bind", address);
+    await alice.waitFor("alice        has joined");
+    const other = ["--peer", address, "--bind", "127.0.0.1:0"];
     const bots = startHearsay(["chat", "bots", "3", "--rate", "10", ...other]);
-    await alice.sees("bot3");
+    await alice.waitFor("bot3");
     const carol = await hearsay(["chat", "say", "lunch is ready", "--as", "carol", ...other]);
     expect(carol).toEqual({ code: 0, stdout: "", stderr: "" });
-    await alice.sees("lunch is ready");
-    const rude = await hearsay(["chat", "say", "you \u202e", "--as", "carol", ...other]);
-    expect(rude.code).toBe(1);
-    expect(rude.stderr).toMatch(/^hearsay: cannot say this because .*\n$/);
+    await alice.waitFor("lunch is ready");
+    const invalid = await hearsay(["chat", "say", "you \u202e", "--as", "carol", ...other]);
+    expect(invalid.code).toBe(1);
+    expect(invalid.stderr).toMatch(/^hearsay: message must .*\n$/);
     bots.process.kill("SIGINT");
-    expect((await bots.finished).stdout).toMatch(/^3 bots talk; .*\n\d+ messages? said\n$/);
+    expect((await bots.finished).stdout).toMatch(/^3 bots running; .*\n\d+ messages? sent\n$/);
     alice.type("/quit");
     expect(await alice.terminal.ended).toBe(0);
   });

@@ -1,6 +1,4 @@
-/**
- * Goal: what people do on the page of a run happens to the run, as if they had typed it, and the page shows it.
- */
+/** Tests that the controls on a run's page have the same effect as the CLI commands. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
@@ -9,7 +7,7 @@ import { openWatched, startChromium } from "../../tools/chromium.ts";
 import { eventually } from "../support/eventually.ts";
 import { tempDirectory, hearsay, onSharedRedis, startHearsay } from "../support/hearsay.ts";
 
-it("cuts, heals, kills, revives and loses messages from the page", async () => {
+it("page controls partition, heal, kill, revive and set the loss rate", async () => {
   const dir = tempDirectory();
   const at = onSharedRedis("control", dir);
   const flags = "--robots 4 --quiet-ms 600000 --loss 0 --duplicate 0 --delay-ms 0 --json --control";
@@ -22,41 +20,41 @@ it("cuts, heals, kills, revives and loses messages from the page", async () => {
   try {
     const { page, errors } = await openWatched(browser);
     await page.goto(address.exec(run.stderr())![1]!);
-    const says = (selector: string, text: string): Promise<unknown> =>
+    const waitForText = (selector: string, text: string): Promise<unknown> =>
       eventually(async () => (await page.textContent(selector))!.startsWith(text));
-    await says("#rings", "4 of 4 know");
+    await waitForText("#rings", "4 of 4 know");
 
-    // A double click is one.
+    // A double click must add only one partition.
     await page.click("#cut");
     await page.click("#cut");
-    await says("#cut", "Heal the cut");
+    await waitForText("#cut", "Heal partition");
     expect((await faults()).match(/r1, r2/g)).toHaveLength(1);
     await page.click("#cut");
-    await says("#cut", "Cut in two");
+    await waitForText("#cut", "Partition");
     expect(await faults()).toBe("no faults\n");
 
     await page.click("#kill");
-    await says("#kill", "Revive r1");
-    await says("#rings", "3 of 4 know");
+    await waitForText("#kill", "Revive r1");
+    await waitForText("#rings", "3 of 4 know");
     await page.click("#kill");
-    await says("#rings", "4 of 4 know");
+    await waitForText("#rings", "4 of 4 know");
 
     await page.evaluate(
       'const loss = document.querySelector("#loss"); loss.value = 30; loss.dispatchEvent(new Event("change"))',
     );
-    await says("#loss-shown", "30 %");
-    await eventually(async () => (await faults()) === "lose 30 % of messages\n");
-    expect(await page.textContent("#refusal")).toBe("");
+    await waitForText("#loss-shown", "30 %");
+    await eventually(async () => (await faults()) === "drop 30 % of messages\n");
+    expect(await page.textContent("#command-error")).toBe("");
 
     await hearsay(["stop", "control", ...at.slice(2)]);
-    await says("#status", "It has ended, and no robot has won");
+    await waitForText("#status", "The run ended without a winner");
     expect(errors).toEqual([]);
     await run.finished;
     const report = readFileSync(join(dir, "control/report.html"), "utf8");
     expect(report).toContain(
-      "While it ran, its faults were changed and robots were killed or died",
+      "During the run, the fault plan was changed and robots were killed or crashed",
     );
-    expect(report).toContain("write the secret into secret.txt first");
+    expect(report).toContain("first write the secret to secret.txt");
   } finally {
     await browser.close();
   }

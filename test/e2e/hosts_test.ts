@@ -1,6 +1,4 @@
-/**
- * Goal: a run spread over machines survives the loss of any of them.
- */
+/** Tests that a multi-host run survives the loss of any host. */
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
@@ -25,10 +23,12 @@ import { freshRun, redisUrl } from "../support/redis.ts";
 
 const linux = process.platform === "linux";
 
-/** Nobody can finish before {@linkcode RunStore.setFaults} allows it. */
+/**
+ * Prevents the winner from finishing until the plan is cleared with {@linkcode RunStore.setFaults}.
+ */
 const UNFINISHED: FaultPlan = { rules: [{ kind: "write-error", rate: 1 }] };
 
-/** A run that hosts can join, and that does not end by itself. */
+/** Starts a run that hosts can join and that cannot finish until its faults are cleared. */
 async function startRun(...more: string[]) {
   const [run, directory] = [freshRun(), tempDirectory()];
   const plan = join(directory, "plan.json");
@@ -45,7 +45,7 @@ async function startRun(...more: string[]) {
     const where = ["--host-name", name, "--robots", `${robots}`, "--redis", redisUrl, "--dir", dir];
     return { dir, ...startHearsay(["host", run, ...where], { env }) };
   };
-  /** The robots that run on a host. */
+  /** Lists the robots running on a host. */
   const on = async (host: string): Promise<RobotId[]> =>
     [...(await store.roster())].flatMap(([robot, entry]) =>
       entry.host === host && entry.state === "running" ? [robot] : [],
@@ -53,7 +53,7 @@ async function startRun(...more: string[]) {
   return { run, coordinator, store, startHost, on };
 }
 
-test("hosts share the robots; those of one that stands still move, and their copies there end", async () => {
+test("hosts split the robots and take over from a paused host, whose stale robots exit", async () => {
   const { run, coordinator, store, startHost, on } = await startRun(
     "--hosted",
     "0",
@@ -61,7 +61,7 @@ test("hosts share the robots; those of one that stands still move, and their cop
     "6",
   );
   const [earth, mars] = [startHost("earth", 6), startHost("mars", 6)];
-  // Whoever comes first takes all, and gives half of it up again.
+  // The first host takes all robots and then hands half of them over.
   await eventually(async () => (await on("earth")).length === 3 && (await on("mars")).length === 3);
   earth.process.kill("SIGSTOP");
   await eventually(async () => (await on("mars")).length === 6);
@@ -77,7 +77,7 @@ test("hosts share the robots; those of one that stands still move, and their cop
   if (linux) expect(await robotProcessesOf(run)).toEqual([]);
 });
 
-test("clocks of hosts may be wrong by ten minutes, either way", async () => {
+test("a run succeeds when host clocks are ten minutes ahead or behind", async () => {
   const { run, coordinator, store, startHost, on } = await startRun(
     "--hosted",
     "2",
@@ -88,7 +88,7 @@ test("clocks of hosts may be wrong by ten minutes, either way", async () => {
   for (const [name, skewMs] of Object.entries(hosts)) startHost(name, 2, skewedClock(skewMs));
   for (const name of Object.keys(hosts)) {
     await eventually(async () => (await on(name)).length === 2);
-    // It comes back soon, by whichever host.
+    // A killed robot must restart promptly, on any host.
     const [victim] = await on(name);
     const { generation } = (await store.rosterEntry(victim!))!;
     await sendControl(store.redis, store.keys, { command: "kill", robot: victim! });
@@ -98,16 +98,19 @@ test("clocks of hosts may be wrong by ten minutes, either way", async () => {
     });
   }
   await eventually(async () => {
-    // A robot that has just begun has had no tick yet.
+    // Wait for every robot to tick and converge, since some have only just restarted.
     const { robots } = await statusOf(run);
-    return robots.every(({ tickAgeMs }) => tickAgeMs !== null && Math.abs(tickAgeMs) < 60_000);
+    return robots.every(
+      ({ tickAgeMs, known, total }) =>
+        known !== null && known === total && tickAgeMs !== null && Math.abs(tickAgeMs) < 60_000,
+    );
   });
   await store.setFaults({ rules: [] });
   const done = await coordinator.finished;
   expect(done.code, done.stderr).toBe(0);
   const { convergedMs, elapsedMs } = resultOf(done);
-  expect(convergedMs ?? 0).toBeGreaterThanOrEqual(0);
-  expect(convergedMs ?? 0).toBeLessThan(elapsedMs);
+  expect(convergedMs).toBeGreaterThan(0);
+  expect(convergedMs).toBeLessThan(elapsedMs);
 });
 
 async function statusOf(run: string): Promise<RunStatus> {
@@ -115,7 +118,7 @@ async function statusOf(run: string): Promise<RunStatus> {
   return JSON.parse(stdout) as RunStatus;
 }
 
-test("without the process that began it, and its robots, a run ends all the same", async () => {
+test("a run finishes on the remaining host after the coordinator is killed", async () => {
   const { run, coordinator, store, startHost, on } = await startRun(
     "--hosted",
     "2",

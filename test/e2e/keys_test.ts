@@ -1,6 +1,4 @@
-/**
- * Goal: whoever looks with redis-cli while a run goes on sees just what ARCHITECTURE.md says.
- */
+/** Tests that the Redis keys of an active run match ARCHITECTURE.md. */
 import { expect, test } from "vitest";
 
 import { connect, whenReady } from "../../robots/redis/connect.ts";
@@ -8,12 +6,12 @@ import { BOUNDED_MS, eventually } from "../support/eventually.ts";
 import { tempDirectory, hearsay, startHearsay } from "../support/hearsay.ts";
 import { freshRun, startRedis } from "../support/redis.ts";
 
-test("redis-cli sees streams, roster, shares, faults and ticks, and clean removes them all", async () => {
+test("a run creates the documented keys, and clean removes them all", async () => {
   const { url } = await startRedis();
   const run = freshRun();
   const redis = connect(url);
   await whenReady(redis, BOUNDED_MS);
-  await redis.set("somebody:else", "stays");
+  await redis.set("unrelated:key", "stays");
   const dir = tempDirectory();
   // Delays keep messages in the inboxes long enough to be seen.
   const args = ["--robots", "4", "--quiet-ms", "3000", "--redis", url, "--dir", dir, "--json"];
@@ -36,10 +34,10 @@ test("redis-cli sees streams, roster, shares, faults and ticks, and clean remove
   const foreign = Object.keys(types).filter(
     (name) => !name.startsWith(key("")) && !name.startsWith(`{hearsay:${run}}:`),
   );
-  expect(foreign).toEqual(["somebody:else"]);
+  expect(foreign).toEqual(["unrelated:key"]);
   expect(Object.keys(types).some((name) => name.startsWith(`{hearsay:${run}}:ticks`))).toBe(true);
 
-  // What a message looks like: catch one before its owner trims it.
+  // Capture an inbox entry before its robot trims it.
   let fields: string[] = [];
   await eventually(async () => {
     for (const robot of ["r1", "r2", "r3", "r4"]) {
@@ -59,7 +57,7 @@ test("redis-cli sees streams, roster, shares, faults and ticks, and clean remove
   expect(JSON.parse(roster["r1"]!)).toEqual({
     host: expect.any(String),
     pid: expect.any(Number),
-    generation: 1,
+    boot: 1,
     state: "running",
   });
   const [, event] = await redis.xrange(key("events"), "-", "+", "COUNT", 2);
@@ -72,17 +70,16 @@ test("redis-cli sees streams, roster, shares, faults and ticks, and clean remove
     "1",
   ]);
 
-  // While nobody reads, an inbox is a backlog; a read one is empty.
   await eventually(async () => (await redis.exists(key("winner"))) === 1);
   expect(JSON.parse((await redis.get(key("winner")))!)).toEqual({
     claimant: expect.stringMatching(/^r[1-4]$/),
-    generation: 1,
+    boot: 1,
     digest: expect.stringMatching(/^[0-9a-f]{64}$/),
   });
   expect((await running.finished).code).toBe(0);
 
   const cleaned = await hearsay(["clean", run, "--redis", url]);
   expect(cleaned.code, cleaned.stderr).toBe(0);
-  expect(await redis.keys("*")).toEqual(["somebody:else"]);
+  expect(await redis.keys("*")).toEqual(["unrelated:key"]);
   redis.disconnect();
 });

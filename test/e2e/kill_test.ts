@@ -1,6 +1,4 @@
-/**
- * Goal: kill -9 of any process costs time, never the secret, and leaves nobody behind.
- */
+/** Tests that SIGKILL neither corrupts the result nor leaves orphan processes. */
 import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -24,7 +22,7 @@ import { freshRun, redisUrl } from "../support/redis.ts";
 const linux = process.platform === "linux";
 const sha256 = (bytes: Uint8Array): string => createHash("sha256").update(bytes).digest("hex");
 
-test("a robot killed every 200 ms: restarts, one claim, the right file, no orphan", async () => {
+test("killing a robot every 200 ms still yields one winner, the correct file and no orphans", async () => {
   const run = freshRun();
   const dir = tempDirectory();
   const file = join(import.meta.dirname, "../../LICENSE");
@@ -41,34 +39,39 @@ test("a robot killed every 200 ms: restarts, one claim, the right file, no orpha
   if (linux) expect(await robotProcessesOf(run)).toEqual([]);
 });
 
-test("kills that leave robots no time to live get a warning, and the run its chance", async () => {
+test("warns but still runs when --kill-every-ms is too short", async () => {
   const args = ["--kill-every-ms", "50", "--quiet-ms", "5000", "--timeout-ms", "1000", "--json"];
   const done = await hearsay(["run", ...onSharedRedis(freshRun(), tempDirectory()), ...args]);
   expect(done.stderr.match(/warning: .*/g)).toEqual([
-    expect.stringMatching(/--kill-every-ms 50 each of 10 robots lives 500 ms.*at least 100$/),
+    expect.stringMatching(
+      /--kill-every-ms 50 the 10 robots have an average uptime of 500 ms.*at least 100$/,
+    ),
   ]);
   expect(resultOf(done).winner).toBeNull();
 });
 
-test.runIf(linux)("the coordinator killed with SIGKILL leaves no robot and no Redis", async () => {
-  const run = freshRun();
-  const dir = tempDirectory();
-  const args = ["--run", run, "--dir", dir, "--quiet-ms", "60000", "--kill-every-ms", "200"];
-  const running = startHearsay(["run", ...args]);
-  await eventually(async () => (await robotProcessesOf(run)).length >= 5);
-  const { redis } = JSON.parse(await readFile(join(dir, run, "run.json"), "utf8"));
-  const client = connect(redis);
-  await eventually(() => client.status === "ready");
-  const serverPid = Number(/process_id:(\d+)/.exec(await client.info("server"))![1]);
-  client.disconnect();
-  expect(await isAlive(serverPid)).toBe(true);
-  running.process.kill("SIGKILL");
-  await running.finished;
-  await eventually(async () => (await robotProcessesOf(run)).length === 0);
-  await eventually(async () => !(await isAlive(serverPid)));
-});
+test.runIf(linux)(
+  "robots and the private Redis exit when the coordinator is killed with SIGKILL",
+  async () => {
+    const run = freshRun();
+    const dir = tempDirectory();
+    const args = ["--run", run, "--dir", dir, "--quiet-ms", "60000", "--kill-every-ms", "200"];
+    const running = startHearsay(["run", ...args]);
+    await eventually(async () => (await robotProcessesOf(run)).length >= 5);
+    const { redis } = JSON.parse(await readFile(join(dir, run, "run.json"), "utf8"));
+    const client = connect(redis);
+    await eventually(() => client.status === "ready");
+    const serverPid = Number(/process_id:(\d+)/.exec(await client.info("server"))![1]);
+    client.disconnect();
+    expect(await isAlive(serverPid)).toBe(true);
+    running.process.kill("SIGKILL");
+    await running.finished;
+    await eventually(async () => (await robotProcessesOf(run)).length === 0);
+    await eventually(async () => !(await isAlive(serverPid)));
+  },
+);
 
-test("a winner that dies between its claim and its file is started again and finishes", async () => {
+test("a winner that crashed after claiming writes the file in its next generation", async () => {
   const run = freshRun();
   const dir = tempDirectory();
   const running = startHearsay([
@@ -80,13 +83,13 @@ test("a winner that dies between its claim and its file is started again and fin
     "2500",
     "--json",
   ]);
-  // As if r2 had claimed in an earlier life and died before it wrote.
+  // Simulate an earlier generation of r2 that claimed and then crashed before writing.
   const redis = connect(redisUrl);
   await eventually(() => redis.status === "ready");
   const store = new RunStore(redis, run);
   await eventually(async () => (await store.roster()).size === 4);
   const { config } = (await store.describe())!;
-  const claim = { claimant: robotId("r2"), generation: 0, digest: config.secret.sha256 };
+  const claim = { claimant: robotId("r2"), boot: 0, digest: config.secret.sha256 };
   await redis.set(store.keys.winner, JSON.stringify(claim));
   const done = await running.finished;
   redis.disconnect();

@@ -1,7 +1,4 @@
-/**
- * Goal: a write that was acknowledged outlives kill -9 of its writer, also when all nodes are killed again and
- * again.
- */
+/** Tests that acknowledged writes survive repeated kill -9 of all nodes. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
@@ -10,38 +7,38 @@ import { expect, onTestFinished, test } from "vitest";
 import { Mesh, type MeshOptions } from "../../robots/mesh/mod.ts";
 import { eventually } from "../support/eventually.ts";
 import { tempDirectory } from "../support/hearsay.ts";
-import { soon } from "../support/mesh_command.ts";
+import { waitFor } from "../support/mesh_command.ts";
 import { runs } from "../support/runs.ts";
 
 const PROGRAM = join(import.meta.dirname, "../support/mesh_counter.ts");
 
-/** A node that counts, over many lives. */
+/** Runs a counting node and tracks its writes across restarts. */
 class Counter {
   readonly #options: MeshOptions;
-  /** Numbers that it began to write. */
-  begun = 0;
+  /** Number of writes attempted. */
+  attempted = 0;
   /** The last number that was acknowledged. */
   acknowledged = 0;
-  /** Acknowledged numbers that its next life did not find. */
+  /** Number of acknowledged writes that were missing after a restart. */
   lost = 0;
 
   constructor(options: MeshOptions) {
     this.#options = options;
   }
 
-  /** Starts it so often, and kills it each time after it has written a little. */
-  async live(times: number): Promise<void> {
+  /** Starts the node `times` times, killing it after a few writes each time. */
+  async runAndKill(times: number): Promise<void> {
     for (let generation = 0; generation < times; generation++) {
-      const lines = await this.#liveOnce(1 + ((7 * generation) % 40));
+      const lines = await this.#runOnce(1 + ((7 * generation) % 40));
       const [found, ...written] = lines.filter((line) => !line.endsWith("?")).map(Number);
       this.lost += Math.max(0, this.acknowledged - found!);
       this.acknowledged = written.at(-1)!;
-      this.begun += lines.length - written.length - 1;
+      this.attempted += lines.length - written.length - 1;
     }
   }
 
-  /** Returns what it has printed. */
-  async #liveOnce(writes: number): Promise<readonly string[]> {
+  /** Runs the node for at least `writes` writes, kills it and returns its output lines. */
+  async #runOnce(writes: number): Promise<readonly string[]> {
     const args = [PROGRAM, JSON.stringify(this.#options)];
     const child = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "inherit"] });
     onTestFinished(() => void child.kill("SIGKILL"));
@@ -55,7 +52,7 @@ class Counter {
   }
 }
 
-test("with a folder nothing that was acknowledged is lost, however often nodes are killed", async () => {
+test("persistent nodes lose no acknowledged writes when killed repeatedly", async () => {
   const seeds = await Promise.all(["a", "b", "c"].map((id) => Mesh.open({ id })));
   const all = seeds.map((seed) => ({ id: seed.id, address: seed.status().address }));
   await Promise.all(seeds.map((seed) => seed.close()));
@@ -67,21 +64,21 @@ test("with a folder nothing that was acknowledged is lost, however often nodes a
     dir: join(directory, id),
   }));
   const counters = options.map((each) => new Counter(each));
-  await Promise.all(counters.map((counter) => counter.live(runs(3, 67))));
+  await Promise.all(counters.map((counter) => counter.runAndKill(runs(3, 67))));
   expect(counters.map(({ lost }) => lost)).toEqual([0, 0, 0]);
 
   const meshes = await Promise.all(options.map((each) => Mesh.open(each)));
   onTestFinished(async () => void (await Promise.all(meshes.map((mesh) => mesh.close()))));
   for (const [i, mesh] of meshes.entries())
     expect(mesh.get(mesh.id)).toBeGreaterThanOrEqual(counters[i]!.acknowledged);
-  await soon(async () => {
+  await waitFor(async () => {
     const states = meshes.map((mesh) => [[...mesh.entries()], mesh.counter("writes").value]);
     expect(states).toEqual([states[0], states[0], states[0]]);
-    expect(meshes[0]!.status()).toMatchObject({ keys: 3, alive: 2 });
+    expect(meshes[0]!.status()).toMatchObject({ keyCount: 3, alive: 2 });
   });
   const written = meshes[0]!.counter("writes").value;
   expect(written).toBeGreaterThanOrEqual(sum(counters.map(({ acknowledged }) => acknowledged)));
-  expect(written).toBeLessThanOrEqual(sum(counters.map(({ begun }) => begun)));
+  expect(written).toBeLessThanOrEqual(sum(counters.map(({ attempted }) => attempted)));
 });
 
 function sum(numbers: readonly number[]): number {

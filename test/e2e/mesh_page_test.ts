@@ -1,6 +1,4 @@
-/**
- * Goal: the programs of docs/mesh.md do what the page says.
- */
+/** Tests the example programs in docs/mesh.md. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -9,22 +7,22 @@ import { expect, onTestFinished, test } from "vitest";
 
 import { Mesh } from "../../robots/mesh/mod.ts";
 import { freePorts } from "../support/free_ports.ts";
-import { soon } from "../support/mesh_command.ts";
+import { waitFor } from "../support/mesh_command.ts";
 import { blocksOf } from "../support/markdown.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
 
-/** A program of the page in a folder of its own. */
+/** An example program extracted into a temporary directory. */
 class PageProgram {
   readonly #directory: string;
   readonly #name: string;
 
-  /** @param ports What ports of the page are here. */
+  /** @param ports Maps the port numbers in the documentation to the ones used by the test. */
   constructor(name: string, ports: Readonly<Record<string, string>> = {}) {
     const page = readFileSync(join(ROOT, "docs/mesh.md"), "utf8");
     let code = blocksOf(page, ["js"]).find((block) => block.startsWith(`// ${name}\n`))!;
     code = code.replace(/\b\d{4}\b/g, (port) => ports[port] ?? port);
-    // Within this package it finds it by its name.
+    // Place the program inside this package, so that importing "hearsay" resolves.
     mkdirSync(join(ROOT, ".cache"), { recursive: true });
     const directory = mkdtempSync(join(ROOT, ".cache/mesh-page-"));
     onTestFinished(() => rmSync(directory, { recursive: true }));
@@ -52,7 +50,7 @@ function portOf(mesh: Mesh): string {
   return mesh.status().address.split(":")[1]!;
 }
 
-/** A user of one of the servers, and what it was shown last. */
+/** A client of a presence server that tracks the latest list of online users. */
 class User {
   readonly #leaving = new AbortController();
   #received = "";
@@ -60,7 +58,7 @@ class User {
   async join(port: number, name: string): Promise<void> {
     const { signal } = this.#leaving;
     const url = `http://localhost:${port}/join/${name}`;
-    const { body } = await soon(() => fetch(url, { signal }));
+    const { body } = await waitFor(() => fetch(url, { signal }));
     void body!
       .pipeTo(
         new WritableStream({
@@ -79,7 +77,7 @@ class User {
   }
 }
 
-test("presence.mjs shows who is online at any server, without those of a dead one", async () => {
+test("presence.mjs lists users across servers and removes those of a crashed server", async () => {
   const program = new PageProgram("presence.mjs");
   const ports = await freePorts(6);
   const servers = ["a", "b", "c"].map((id, i) => {
@@ -93,21 +91,21 @@ test("presence.mjs shows who is online at any server, without those of a dead on
     bob.join(ports[1]!, "bob"),
     cid.join(ports[2]!, "cid"),
   ]);
-  await soon(async () => {
+  await waitFor(async () => {
     for (const user of users) expect(user.names).toEqual(["ann", "bob", "cid"]);
   });
   servers[2]!.kill("SIGKILL");
-  await soon(async () =>
+  await waitFor(async () =>
     expect([ann.names, bob.names]).toEqual([
       ["ann", "bob"],
       ["ann", "bob"],
     ]),
   );
   ann.leave();
-  await soon(async () => expect(bob.names).toEqual(["bob"]));
+  await waitFor(async () => expect(bob.names).toEqual(["bob"]));
 });
 
-test("bridge.mjs copies a prefix between two meshes, also what was deleted while it was away", async () => {
+test("bridge.mjs copies a prefix between two meshes, including deletions made while it was down", async () => {
   const [office, shop] = (await Promise.all(
     ["office", "shop"].map((id) => Mesh.open({ id, keys: [`the key of the ${id}`] })),
   )) as [Mesh, Mesh];
@@ -122,11 +120,11 @@ test("bridge.mjs copies a prefix between two meshes, also what was deleted while
   shop.set("public/offer", "tea");
   const bridge = program.start([], keys);
   const shared = { "public/hours": { from: 9, to: 17 }, "public/offer": "tea" };
-  await soon(async () => expect(both()).toEqual([{ ...shared, secret: 1 }, shared]));
+  await waitFor(async () => expect(both()).toEqual([{ ...shared, secret: 1 }, shared]));
   bridge.kill("SIGKILL");
   await once(bridge, "close");
   shop.delete("public/offer");
   program.start([], keys);
   const rest = { "public/hours": { from: 9, to: 17 } };
-  await soon(async () => expect(both()).toEqual([{ ...rest, secret: 1 }, rest]));
+  await waitFor(async () => expect(both()).toEqual([{ ...rest, secret: 1 }, rest]));
 });

@@ -1,79 +1,79 @@
 /**
- * Goal: nodes of a mesh in processes of their own agree in the end, though datagrams get lost, the network is cut
- * and everybody writes at once; and no write is lost on the way.
+ * Tests that mesh nodes in separate processes converge without losing writes under packet loss,
+ * partitions and concurrent writes.
  */
 import { expect, inject, test } from "vitest";
 
 import { randomBelow, seededRandom } from "../../robots/engine/random.ts";
 import { sleep } from "../../robots/platform/deadline.ts";
 import {
-  agreement,
+  waitForConvergence,
   type Entries,
   type MeshCommand,
-  soon,
+  waitFor,
   startMesh,
 } from "../support/mesh_command.ts";
 
 const LOSS = ["--loss", "0.3"];
 
-/** How long everybody writes. */
+/** Duration of the write phase. */
 const WRITING_MS = inject("isLong") ? 60_000 : 2000;
 
-/** Between two writes of a node. */
+/** Interval between writes on each node. */
 const WRITE_EVERY_MS = 5;
 
 const KEYS = 30;
 
-test("three nodes agree though a third of all datagrams get lost", async () => {
+test("three nodes converge under 30% packet loss", async () => {
   const nodes = await startMesh(["a", "b", "c"], ...LOSS);
-  await Promise.all(nodes.map((node) => node.ask(`set ${node.id} hello`)));
-  await Promise.all(nodes.map((node) => node.ask(`set all ${node.id}`)));
-  await soon(async () => {
-    const { all, ...own } = await agreement(nodes);
+  await Promise.all(nodes.map((node) => node.request(`set ${node.id} hello`)));
+  await Promise.all(nodes.map((node) => node.request(`set all ${node.id}`)));
+  await waitFor(async () => {
+    const { all, ...own } = await waitForConvergence(nodes);
     expect(own).toEqual({ a: "hello", b: "hello", c: "hello" });
     expect(["a", "b", "c"]).toContain(all);
   });
 });
 
-test("two nodes that took each other for dead have the writes of both after healing", async () => {
+test("two nodes that declared each other dead merge their writes after the partition heals", async () => {
   const nodes = await startMesh(["a", "b"]);
   const [a, b] = nodes as [MeshCommand, MeshCommand];
-  await a.ask("set old 1");
-  await soon(async () => expect(await b.list()).toEqual({ old: 1 }));
-  await a.ask("partition b");
-  await Promise.all([a.ask("set a 1"), b.ask("set b 1"), b.ask("del old")]);
-  await Promise.all(nodes.map((node) => node.ask(`set both ${node.id}`)));
-  await soon(async () =>
+  await a.request("set old 1");
+  await waitFor(async () => expect(await b.list()).toEqual({ old: 1 }));
+  await a.request("partition b");
+  await Promise.all([a.request("set a 1"), b.request("set b 1"), b.request("del old")]);
+  await Promise.all(nodes.map((node) => node.request(`set both ${node.id}`)));
+  await waitFor(async () =>
     expect([...(await a.peers("dead")), ...(await b.peers("dead"))]).toEqual(["b", "a"]),
   );
   expect(await a.list()).toEqual({ a: 1, both: "a", old: 1 });
   expect(await b.list()).toEqual({ b: 1, both: "b" });
-  await a.ask("heal");
-  await soon(async () => {
-    const { both, ...rest } = await agreement(nodes);
+  await a.request("heal");
+  await waitFor(async () => {
+    const { both, ...rest } = await waitForConvergence(nodes);
     expect(rest).toEqual({ a: 1, b: 1 });
     expect(["a", "b"]).toContain(both);
   });
 });
 
-test("five nodes agree after writes and cuts at random, and each write that was not replaced is there", async () => {
+test("five nodes converge without lost writes after random writes and partitions", async () => {
   const nodes = await startMesh(["a", "b", "c", "d", "e"], ...LOSS);
   const endMs = performance.now() + WRITING_MS;
   const written = await Promise.all(nodes.map((node) => writeUntil(endMs, node, nodes)));
-  await Promise.all(nodes.map((node) => node.ask("heal")));
+  await Promise.all(nodes.map((node) => node.request("heal")));
   const expected = Object.assign({}, ...written) as Entries;
   expect(Object.keys(expected).length).toBeGreaterThan(nodes.length);
-  await soon(async () => {
-    const all = Object.entries(await agreement(nodes));
+  await waitFor(async () => {
+    const all = Object.entries(await waitForConvergence(nodes));
     const own = all.filter(([key]) => !key.startsWith("all/"));
     expect(Object.fromEntries(own)).toEqual(expected);
   });
 });
 
 /**
- * Writes and deletes keys of this node and keys that all write, and cuts it off from others now and then.
+ * Randomly writes and deletes private and shared keys, with occasional partitions.
  *
- * @returns What is there of its own keys.
+ * @returns The expected final values of the node's private keys.
  */
 async function writeUntil(
   endMs: number,
@@ -86,12 +86,12 @@ async function writeUntil(
     const owner = random() < 0.5 ? "all" : node.id;
     const key = `${owner}/${randomBelow(random, KEYS)}`;
     const isDeletion = random() < 0.3;
-    await node.ask(isDeletion ? `del ${key}` : `set ${key} ${count}`);
+    await node.request(isDeletion ? `del ${key}` : `set ${key} ${count}`);
     if (owner === node.id && isDeletion) own.delete(key);
     else if (owner === node.id) own.set(key, count);
     if (count % 50 === 0)
-      await node.ask(`partition ${nodes[randomBelow(random, nodes.length)]!.id}`);
-    if (count % 50 === 25) await node.ask("heal");
+      await node.request(`partition ${nodes[randomBelow(random, nodes.length)]!.id}`);
+    if (count % 50 === 25) await node.request("heal");
     await sleep(WRITE_EVERY_MS);
   }
   return Object.fromEntries(own);

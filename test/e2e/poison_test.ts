@@ -1,6 +1,6 @@
 /**
- * Goal: what is not a message is counted and put aside; what contradicts the known ends one life of
- * one robot, with evidence, and never the run.
+ * Tests poison messages. Malformed entries are quarantined, and a conflicting update restarts one
+ * robot without preventing a correct result.
  */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -20,7 +20,7 @@ import { freshRun, redisUrl } from "../support/redis.ts";
 
 const victim = robotId("r1");
 
-/** Starts a run of four robots that waits a while before it ends; resolves when all of them live. */
+/** Starts a four-robot run with a long quiet period and waits until the robots are reporting. */
 async function startRun() {
   const run = freshRun();
   const directory = tempDirectory();
@@ -38,7 +38,7 @@ async function eventsOf(directory: string, run: string): Promise<HearsayEvent[]>
   return lines.map((line) => JSON.parse(line) as HearsayEvent);
 }
 
-/** The fields of each message in quarantine. */
+/** Reads the fields of each quarantined message. */
 async function quarantined(redis: Redis, key: string): Promise<Record<string, string>[]> {
   return (await redis.xrange(key, "-", "+")).map(([, fields]) => {
     const pairs = fields.flatMap((name, i) => (i % 2 === 0 ? [[name, fields[i + 1]!]] : []));
@@ -72,7 +72,7 @@ test("garbage in an inbox is counted and quarantined, and the run completes", as
   redis.disconnect();
 });
 
-test("a fault plan put into Redis by hand that is none leaves the one in force", async () => {
+test("robots ignore an invalid fault plan written directly to Redis", async () => {
   const { running, redis, store } = await startRun();
   const plan = JSON.stringify({ rules: [{ kind: "loss", rate: 1, from: "r1" }, null] });
   await redis.hset(store.keys.faults, { version: "by hand", plan });
@@ -83,7 +83,7 @@ test("a fault plan put into Redis by hand that is none leaves the one in force",
   redis.disconnect();
 });
 
-test("a forged update that contradicts a known word costs one life and leaves evidence", async () => {
+test("a forged update that contradicts a known word is quarantined and restarts the robot once", async () => {
   const { run, directory, running, redis, store } = await startRun();
   const { config } = (await store.describe())!;
   const codec = secretCodec(config.secret.wordCount);
@@ -105,9 +105,9 @@ test("a forged update that contradicts a known word costs one life and leaves ev
   const result = resultOf(done);
   expect(result).toMatchObject({ violations: 1, restarts: 1, claims: 1 });
   expect(result.sha256).toBe(config.secret.sha256);
-  // The file is right, but something broke: whoever runs this must hear of it.
+  // The file is correct, but the violation must still fail the run.
   expect(done.code).toBe(1);
-  expect(done.stderr).toMatch(/the run failed: 1 broken invariant/);
+  expect(done.stderr).toMatch(/the run failed: 1 invariant violation/);
   const [violation, ...others] = (await eventsOf(directory, run)).filter(
     ({ kind }) => kind === "invariant-violated",
   );

@@ -1,6 +1,6 @@
 /**
- * Goal: a fault plan does to real processes what it says: they die, stand still, come late, forget,
- * and lose their way to the store, and the run still ends with the right file.
+ * Tests fault plans on real processes. Despite crashes, pauses, late starts, lost shares and store
+ * outages, the run must produce the correct file.
  */
 import { createHash } from "node:crypto";
 import { readdir, readFile, writeFile } from "node:fs/promises";
@@ -28,7 +28,7 @@ import { freshRun, redisUrl } from "../support/redis.ts";
 const linux = process.platform === "linux";
 const sha256 = (bytes: Uint8Array): string => createHash("sha256").update(bytes).digest("hex");
 
-/** Starts a run of four robots under `rules`; times of the rules count from its start. */
+/** Starts a four-robot run with `rules`, whose times are relative to the start of the run. */
 async function startRun(rules: readonly Rule[], ...more: string[]) {
   const run = freshRun();
   const dir = tempDirectory();
@@ -40,7 +40,7 @@ async function startRun(rules: readonly Rule[], ...more: string[]) {
   return { run, dir, running };
 }
 
-/** The run in Redis, as soon as it is open. */
+/** Returns the run's store once the run has started. */
 async function openStore(run: RunName): Promise<RunStore> {
   const redis = connect(redisUrl);
   onTestFinished(() => redis.disconnect());
@@ -50,19 +50,19 @@ async function openStore(run: RunName): Promise<RunStore> {
   return store;
 }
 
-/** The run in Redis, as soon as all its robots live. */
+/** Returns the run's store once all four robots are in the roster. */
 async function storeOf(run: RunName): Promise<RunStore> {
   const store = await openStore(run);
   await eventually(async () => (await store.roster()).size === 4);
   return store;
 }
 
-/** Whether a process stands still (SIGSTOP). */
+/** Checks whether a process is stopped (SIGSTOP). */
 async function isStopped(pid: number): Promise<boolean> {
   return /\) T /.test(await readFile(`/proc/${pid}/stat`, "utf8").catch(() => ""));
 }
 
-/** Waits for the end, which must be a good one, and returns what the run left behind. */
+/** Waits for the run to succeed and returns its result, events and fault counts. */
 async function end({ run, dir, running }: Awaited<ReturnType<typeof startRun>>) {
   const done = await running.finished;
   const path = join(dir, run, "run.json");
@@ -70,7 +70,7 @@ async function end({ run, dir, running }: Awaited<ReturnType<typeof startRun>>) 
   expect(done.code, `${done.stderr}\n${JSON.stringify(record.fired, undefined, 1)}`).toBe(0);
   const result = resultOf(done);
   expect(sha256(await readFile(result.file!))).toBe(record.config.secret.sha256);
-  // Nothing half-written, nothing torn.
+  // No partially written files may remain.
   expect((await readdir(join(dir, run))).filter((name) => name.endsWith(".tmp"))).toEqual([]);
   if (linux) expect(await robotProcessesOf(run)).toEqual([]);
   const lines = (await readFile(join(dir, run, "events.jsonl"), "utf8")).trim().split("\n");
@@ -78,16 +78,16 @@ async function end({ run, dir, running }: Awaited<ReturnType<typeof startRun>>) 
   return { result, events, fired: Object.values(record.fired as Record<string, number>) };
 }
 
-/** Here end the faults of processes. */
-const CALM_MS = 6500;
-/** Here ends what keeps messages from all robots; then they have time to agree, and claim in vain. */
-const WHOLE_MS = CALM_MS + 1000;
-/** From here on claims arrive. */
-const CLAIM_MS = WHOLE_MS + 3000;
-/** From here on the file can be written. */
+/** When process faults end. */
+const PROCESS_FAULTS_END_MS = 6500;
+/** When partitions end. Robots then converge, but their claims still fail. */
+const PARTITIONS_END_MS = PROCESS_FAULTS_END_MS + 1000;
+/** When claims start to reach the store. */
+const CLAIM_MS = PARTITIONS_END_MS + 3000;
+/** When file writes start to succeed. */
 const WRITE_MS = CLAIM_MS + 2500;
 
-/** One rule of each kind. Those that divide robots take turns, so that all get to fire. */
+/** One rule of each kind. Partition rules are staggered so that each gets a chance to fire. */
 const EVERY_KIND: readonly Rule[] = [
   { kind: "loss", rate: 0.05 },
   { kind: "burst-loss", enterRate: 0.02, leaveRate: 0.5 },
@@ -108,24 +108,43 @@ const EVERY_KIND: readonly Rule[] = [
   { kind: "blank", rate: 0.05, bytes: 4 },
   { kind: "garbage", rate: 0.05 },
   { kind: "saturate", rate: 0.05 },
-  // When all live and nobody dies any more: so small a share of the links is easily missed.
-  { kind: "partition", groups: [["r1"]], afterMs: CALM_MS, untilMs: WHOLE_MS },
-  { kind: "cut", from: ["r2"], to: ["r1"], untilMs: CALM_MS },
+  // Partition after the crashes end, because this rule affects few links and could otherwise never
+  // fire.
+  {
+    kind: "partition",
+    groups: [["r1"]],
+    afterMs: PROCESS_FAULTS_END_MS,
+    untilMs: PARTITIONS_END_MS,
+  },
+  { kind: "cut", from: ["r2"], to: ["r1"], untilMs: PROCESS_FAULTS_END_MS },
   { kind: "halves", everyMs: 200, afterMs: 1300, untilMs: 3100 },
   { kind: "isolate", everyMs: 200, afterMs: 2200, untilMs: 4000 },
   { kind: "one-way", everyMs: 200, afterMs: 3100, untilMs: 4900 },
   { kind: "bridge", everyMs: 200, afterMs: 4000, untilMs: 5800 },
   { kind: "majorities-ring", everyMs: 200, afterMs: 4900, untilMs: 6700 },
-  { kind: "flapping", everyMs: 200, forMs: 100, afterMs: 5800, untilMs: WHOLE_MS },
-  { kind: "deaf", robots: ["r3"], afterMs: 1000, untilMs: CALM_MS },
-  { kind: "mute", robots: ["r3"], afterMs: 1000, untilMs: CALM_MS },
-  { kind: "crash", everyMs: 2000, downMs: 100, robots: ["r1"], untilMs: CALM_MS },
-  { kind: "crash-amnesia", everyMs: 2000, downMs: 100, robots: ["r2"], untilMs: CALM_MS },
-  { kind: "crash-loop", times: 1, downMs: 100, robots: ["r3"], afterMs: 3000, untilMs: CALM_MS },
+  { kind: "flapping", everyMs: 200, forMs: 100, afterMs: 5800, untilMs: PARTITIONS_END_MS },
+  { kind: "deaf", robots: ["r3"], afterMs: 1000, untilMs: PROCESS_FAULTS_END_MS },
+  { kind: "mute", robots: ["r3"], afterMs: 1000, untilMs: PROCESS_FAULTS_END_MS },
+  { kind: "crash", everyMs: 2000, downMs: 100, robots: ["r1"], untilMs: PROCESS_FAULTS_END_MS },
+  {
+    kind: "crash-amnesia",
+    everyMs: 2000,
+    downMs: 100,
+    robots: ["r2"],
+    untilMs: PROCESS_FAULTS_END_MS,
+  },
+  {
+    kind: "crash-loop",
+    times: 1,
+    downMs: 100,
+    robots: ["r3"],
+    afterMs: 3000,
+    untilMs: PROCESS_FAULTS_END_MS,
+  },
   { kind: "power-cut", everyMs: 3000, downMs: 100, afterMs: 3000, untilMs: 6000 },
   { kind: "crash-at-claim", times: 1 },
   { kind: "crash-at-write", times: 1 },
-  { kind: "pause", everyMs: 1000, forMs: 300, robots: ["r4"], untilMs: CALM_MS },
+  { kind: "pause", everyMs: 1000, forMs: 300, robots: ["r4"], untilMs: PROCESS_FAULTS_END_MS },
   { kind: "slow", delayMs: 2, robots: ["r2"] },
   { kind: "late-start", delayMs: 500, robots: ["r4"] },
   { kind: "clock-skew", skewMs: -3_600_000, robots: ["r1"] },
@@ -142,11 +161,11 @@ const EVERY_KIND: readonly Rule[] = [
   { kind: "write-error", rate: 1, untilMs: WRITE_MS },
 ];
 
-/** Sixteen times the time that a quick machine needs. */
+/** Maximum factor by which the schedule is stretched on a slow machine. */
 const STRETCH_MAX = 16;
 
-/** The same rule, beginning and ending so many times later. */
-function stretched(rule: Rule, times: number): Rule {
+/** Multiplies a rule's start and end times by `times`. */
+function stretch(rule: Rule, times: number): Rule {
   const { afterMs, untilMs } = rule;
   return {
     ...rule,
@@ -155,43 +174,43 @@ function stretched(rule: Rule, times: number): Rule {
   };
 }
 
-test("one plan with every kind of rule on a real run: each fires, and the file is right", async () => {
+test("every kind of fault rule fires in a real run, and the result is correct", async () => {
   expect(EVERY_KIND.map(({ kind }) => kind)).toEqual(RULE_KINDS);
   const left = new Set<string>(RULE_KINDS);
-  // Robots that take long to start miss what has its time: the next run has more of it.
+  // Robots that start slowly can miss a rule's time window, so retry with a stretched schedule.
   for (let times = 1; left.size > 0 && times <= STRETCH_MAX; times *= 2) {
-    const { fired } = await end(await startRun(EVERY_KIND.map((rule) => stretched(rule, times))));
+    const { fired } = await end(await startRun(EVERY_KIND.map((rule) => stretch(rule, times))));
     for (const [i, kind] of RULE_KINDS.entries()) if (fired[i]! > 0) left.delete(kind);
   }
   expect([...left]).toEqual([]);
 });
 
-test("a claimant and a writer die, and their next lives finish what they began", async () => {
+test("a winner that crashes during its claim and its write finishes after restarting", async () => {
   const run = await startRun([
     { kind: "crash-at-claim", times: 1 },
     { kind: "crash-at-write", times: 1 },
   ]);
-  let half: readonly string[] = [];
-  const looking = eventually(async () => {
+  let partialFiles: readonly string[] = [];
+  const sawPartialFile = eventually(async () => {
     const names: string[] = await readdir(join(run.dir, run.run)).catch(() => []);
-    half = names.filter((name) => name.endsWith(".tmp"));
-    return half.length > 0 && !names.includes("secret.txt");
+    partialFiles = names.filter((name) => name.endsWith(".tmp"));
+    return partialFiles.length > 0 && !names.includes("secret.txt");
   });
   const { result, events, fired } = await end(run);
-  await looking;
+  await sawPartialFile;
   expect(fired).toEqual([1, 1]);
   const [atClaim, atWrite] = events.filter(({ kind }) => kind === "faulted");
-  // The claim stands, so nobody else can finish.
+  // The claim persists, so no other robot can win.
   expect(result).toMatchObject({ winner: atClaim!.robot, claims: 1, restarts: 2 });
   expect(atWrite).toMatchObject({
     robot: atClaim!.robot,
     generation: (atClaim!.generation ?? 0) + 1,
   });
-  expect(half).toEqual([expect.stringContaining(`.secret.txt.${atWrite!.robot}.`)]);
+  expect(partialFiles).toEqual([expect.stringContaining(`.secret.txt.${atWrite!.robot}.`)]);
 });
 
-test("shares are forgotten for good as long as no word is lost", async () => {
-  // Nobody can write before everybody has been hit several times.
+test("crash-amnesia permanently deletes shares but never the last copy of a word", async () => {
+  // Block the winner's write until every robot has crashed several times.
   const run = await startRun([
     { kind: "crash-amnesia", everyMs: 250, downMs: 50, untilMs: 4000 },
     { kind: "write-error", rate: 1, untilMs: 5500 },
@@ -207,7 +226,7 @@ test("shares are forgotten for good as long as no word is lost", async () => {
   await eventually(() => Date.now() > startedAtMs + 4200);
   const left = await holders();
   expect(left.length).toBeLessThan(4);
-  // As if Redis had lost its memory: everybody tells it again what they know.
+  // Simulate data loss, so that every process restores its state.
   await store.redis.hdel(store.keys.run, "epoch");
   await eventually(async () => (await store.describe())?.epoch !== undefined);
   const { result } = await end(run);
@@ -216,61 +235,70 @@ test("shares are forgotten for good as long as no word is lost", async () => {
   expect(result.claims).toBe(1);
 });
 
-test("a store out of reach delays the winner, and clocks set back do not", async () => {
+test("a store outage delays the winner, and backward clock jumps do not prevent the win", async () => {
   const rules: Rule[] = [
     { kind: "store-outage", everyMs: 10_000, forMs: 9999, untilMs: 4000 },
     { kind: "clock-jump", everyMs: 200, jumpMs: -3_600_000 },
   ];
+  const beforeMs = Date.now();
   const run = await startRun(rules, "--hosted", "0");
-  // Robots of other machines are hit as well.
-  const where = ["--redis", redisUrl, "--dir", run.dir];
+  // Faults must also apply to robots on other hosts.
+  const locationArgs = ["--redis", redisUrl, "--dir", run.dir];
   await openStore(run.run);
-  const host = startHearsay(["host", run.run, "--robots", "4", ...where]);
+  const host = startHearsay(["host", run.run, "--robots", "4", ...locationArgs]);
   const hosted = await host.finished;
   expect(hosted.code, hosted.stderr).toBe(0);
-  const { result } = await end(run);
+  const { result, events } = await end(run);
   expect(result.elapsedMs).toBeGreaterThanOrEqual(3900);
-  // What people see has the true time.
-  expect(result.convergedMs ?? 0).toBeGreaterThanOrEqual(0);
+  // Events must carry the real time, although the robots' clocks jumped back by hours.
+  const converged = events.filter(({ kind }) => kind === "converged");
+  expect(converged).not.toEqual([]);
+  for (const { atMs } of converged) expect(atMs).toBeGreaterThan(beforeMs);
 });
 
-/** A minute's pause, soon: of sixty that come once a minute one comes within a second or so. */
+/**
+ * Returns rules that start a one-minute pause soon: of 60 once-a-minute rules, one fires within
+ * about a second.
+ */
 function longPauses(robot: string): Rule[] {
   const pause = { kind: "pause", everyMs: 60_000, forMs: 60_000, robots: [robot] } as const;
   return Array.from({ length: 60 }, () => pause);
 }
 
-test.runIf(linux)("a plan set later stops and kills, and the next one lets all go on", async () => {
-  const waiting: Rule = { kind: "write-error", rate: 1 };
-  const started = await startRun([waiting]);
-  const { run, dir } = started;
-  const store = await storeOf(run);
-  const r1 = robotId("r1");
-  const r2 = robotId("r2");
-  const faults = async (...rules: Rule[]): Promise<void> => {
-    const plan = join(dir, "next.json");
-    await writeFile(plan, JSON.stringify({ rules }));
-    const done = await hearsay(["faults", run, "set", plan, "--redis", redisUrl]);
-    expect(done.code, done.stderr).toBe(0);
-  };
-  const crash: Rule = { kind: "crash", everyMs: 200, downMs: 60_000, robots: [r2] };
-  await faults(waiting, crash, ...longPauses(r1));
-  const { pid } = (await store.rosterEntry(r1))!;
-  await eventually(() => isStopped(pid));
-  await eventually(async () => (await store.rosterEntry(r2))?.state === "restarting");
-  await faults(waiting);
-  await eventually(async () => !(await isStopped(pid)));
-  await eventually(async () => (await store.rosterEntry(r2))?.state === "running");
-  expect((await store.rosterEntry(r1))!.pid).toBe(pid);
-  await faults({ kind: "delay", delayMs: 1 });
-  const { events } = await end(started);
-  const struck = events.filter(
-    ({ kind, reason }) => kind === "faulted" && /kill|stop/.test(reason!),
-  );
-  expect(struck.map(({ robot }) => robot).sort()).toEqual([r1, r2]);
-});
+test.runIf(linux)(
+  "a plan set mid-run pauses and kills robots, and replacing it resumes them",
+  async () => {
+    const waiting: Rule = { kind: "write-error", rate: 1 };
+    const started = await startRun([waiting]);
+    const { run, dir } = started;
+    const store = await storeOf(run);
+    const r1 = robotId("r1");
+    const r2 = robotId("r2");
+    const faults = async (...rules: Rule[]): Promise<void> => {
+      const plan = join(dir, "next.json");
+      await writeFile(plan, JSON.stringify({ rules }));
+      const done = await hearsay(["faults", run, "set", plan, "--redis", redisUrl]);
+      expect(done.code, done.stderr).toBe(0);
+    };
+    const crash: Rule = { kind: "crash", everyMs: 200, downMs: 60_000, robots: [r2] };
+    await faults(waiting, crash, ...longPauses(r1));
+    const { pid } = (await store.rosterEntry(r1))!;
+    await eventually(() => isStopped(pid));
+    await eventually(async () => (await store.rosterEntry(r2))?.state === "restarting");
+    await faults(waiting);
+    await eventually(async () => !(await isStopped(pid)));
+    await eventually(async () => (await store.rosterEntry(r2))?.state === "running");
+    expect((await store.rosterEntry(r1))!.pid).toBe(pid);
+    await faults({ kind: "delay", delayMs: 1 });
+    const { events } = await end(started);
+    const injected = events.filter(
+      ({ kind, reason }) => kind === "faulted" && /kill|pause/.test(reason!),
+    );
+    expect(injected.map(({ robot }) => robot).sort()).toEqual([r1, r2]);
+  },
+);
 
-test.runIf(linux)("a robot that stands still does not outlive its host", async () => {
+test.runIf(linux)("a paused robot exits when its host is killed", async () => {
   const r1 = robotId("r1");
   const { run, running } = await startRun([...longPauses(r1), { kind: "write-error", rate: 1 }]);
   const store = await storeOf(run);

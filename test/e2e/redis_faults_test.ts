@@ -1,5 +1,5 @@
 /**
- * Goal: whatever happens to Redis, the run ends correctly and its ticks come back.
+ * Tests that ticks resume and the run succeeds after Redis restarts, hangs or drops connections.
  */
 import { expect, test } from "vitest";
 
@@ -11,17 +11,17 @@ import { BOUNDED_MS, eventually } from "../support/eventually.ts";
 import { tempDirectory, resultOf, type Running, startHearsay } from "../support/hearsay.ts";
 import { freshRun, startRedis } from "../support/redis.ts";
 
-/** Starts a run that goes on for some 8 s on a Redis of its own. */
+/** Starts a run that lasts about 8 s on a dedicated Redis. */
 async function startRun(run: RunName): Promise<{ server: PrivateServer; running: Running }> {
   const server = await startRedis();
   const args = ["--robots", "6", "--quiet-ms", "8000", "--redis", server.url, "--json"];
   const running = startHearsay(["run", "--run", run, "--dir", tempDirectory(), ...args]);
-  await ticksOf(server.url, run);
+  await waitForTick(server.url, run);
   return { server, running };
 }
 
-/** Waits for a tick reported from now on; returns how long that took, milliseconds. */
-async function ticksOf(url: string, run: RunName): Promise<number> {
+/** Waits for the next reported tick and returns the elapsed milliseconds. */
+async function waitForTick(url: string, run: RunName): Promise<number> {
   const redis = connect(url, { role: "blocking" });
   await eventually(() => redis.status === "ready");
   const sinceMs = performance.now();
@@ -37,24 +37,24 @@ async function ticksOf(url: string, run: RunName): Promise<number> {
   return performance.now() - sinceMs;
 }
 
-async function expectGoodEnd(running: Running): Promise<void> {
+async function expectSuccess(running: Running): Promise<void> {
   const done = await running.finished;
   expect(done.code, done.stderr).toBe(0);
   const result = resultOf(done);
   expect(result.claims).toBe(1);
-  expect(result.restarts, `nobody needed a restart: ${done.stderr}`).toBe(0);
+  expect(result.restarts, `expected no restarts: ${done.stderr}`).toBe(0);
 }
 
-test("Redis restarted empty in the middle", async () => {
+test("a run survives a Redis restart that loses all data", async () => {
   const run = freshRun();
   const { server, running } = await startRun(run);
   await server.stop();
-  const again = await startRedis({ port: server.port });
-  expect(await ticksOf(again.url, run)).toBeLessThan(BOUNDED_MS);
-  await expectGoodEnd(running);
+  const restarted = await startRedis({ port: server.port });
+  expect(await waitForTick(restarted.url, run)).toBeLessThan(BOUNDED_MS);
+  await expectSuccess(running);
 });
 
-test("every connection cut with CLIENT KILL, five times", async () => {
+test("a run survives five rounds of CLIENT KILL on all connections", async () => {
   const run = freshRun();
   const { server, running } = await startRun(run);
   const redis = connect(server.url);
@@ -63,13 +63,13 @@ test("every connection cut with CLIENT KILL, five times", async () => {
     for (const type of ["normal", "pubsub"]) {
       await redis.call("CLIENT", "KILL", "TYPE", type, "SKIPME", "yes");
     }
-    expect(await ticksOf(server.url, run)).toBeLessThan(BOUNDED_MS);
+    expect(await waitForTick(server.url, run)).toBeLessThan(BOUNDED_MS);
   }
   redis.disconnect();
-  await expectGoodEnd(running);
+  await expectSuccess(running);
 });
 
-test("Redis stopped for 5 s the moment that the deal is complete", async () => {
+test("a run survives a 5 s Redis pause right after the shares are distributed", async () => {
   const run = freshRun();
   const server = await startRedis();
   const redis = connect(server.url);
@@ -88,7 +88,7 @@ test("Redis stopped for 5 s the moment that the deal is complete", async () => {
   expect(resultOf(done).claims).toBe(1);
 });
 
-test("Redis stopped for 5 s with SIGSTOP", async () => {
+test("a run survives a 5 s Redis pause while robots are gossiping", async () => {
   const run = freshRun();
   const { server, running } = await startRun(run);
   process.kill(server.pid, "SIGSTOP");
@@ -96,6 +96,6 @@ test("Redis stopped for 5 s with SIGSTOP", async () => {
     setTimeout(resolve, 5000);
   });
   process.kill(server.pid, "SIGCONT");
-  expect(await ticksOf(server.url, run)).toBeLessThan(BOUNDED_MS);
-  await expectGoodEnd(running);
+  expect(await waitForTick(server.url, run)).toBeLessThan(BOUNDED_MS);
+  await expectSuccess(running);
 });

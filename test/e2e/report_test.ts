@@ -1,21 +1,19 @@
-/**
- * Goal: every run leaves a page that shows what happened, with the numbers of its result.
- */
+/** Tests that a run's live page and report match its result. */
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { expect, it } from "vitest";
 
 import { openWatched, startChromium } from "../../tools/chromium.ts";
-import { counted, grouped } from "../../robots/engine/format.ts";
+import { pluralize, formatThousands } from "../../robots/engine/format.ts";
 import { eventually } from "../support/eventually.ts";
 import { tempDirectory, onSharedRedis, resultOf, startHearsay } from "../support/hearsay.ts";
 
-it("shows a run with loss, a cut that heals, and kills: live, and when it is over", async () => {
+it("the live page and the report match the result of a run with loss, a partition and kills", async () => {
   const dir = tempDirectory();
   const groups = [["r1", "r2", "r3"]];
   const plan = { rules: [{ kind: "partition", groups, afterMs: 0, untilMs: 3000 }] };
   const flags = ["--robots", "6", "--loss", "0.2", "--kill-every-ms", "1500", "--seed", "9"];
-  const secret = ["--secret", "nobody may read these seven words here"];
+  const secret = ["--secret", "these seven words must stay strictly private"];
   const args = ["run", ...onSharedRedis("page", dir), ...flags, ...secret, "--json", "--watch"];
   const env = { HEARSAY_COPIES: "3" };
   const run = startHearsay([...args, "--faults", JSON.stringify(plan)], { env });
@@ -26,14 +24,14 @@ it("shows a run with loss, a cut that heals, and kills: live, and when it is ove
     const live = await openWatched(browser);
     await live.page.goto(address.exec(run.stderr())![1]!);
     const result = resultOf(await run.finished);
-    const won = `${result.winner} has won`;
+    const won = `${result.winner} won`;
     const report = join(dir, "page/report.html");
-    const ending = `${won}; all of it is in ${report}`;
+    const ending = `${won}; the full report is in ${report}`;
     await eventually(async () => (await live.page.textContent("#status")) === ending);
     expect(await live.page.textContent("#rings")).toMatch(/^\d of 6 know all 7 words$/);
     const { messages, restarts } = result;
     expect(await live.page.textContent("#figures")).toBe(
-      `${grouped(messages.sent)} messages sent, ${grouped(messages.lost)} lost, ${counted(restarts, "restart")}`,
+      `${formatThousands(messages.sent)} messages sent, ${formatThousands(messages.lost)} lost, ${pluralize(restarts, "restart")}`,
     );
     expect(live.errors).toEqual([]);
 
@@ -45,20 +43,20 @@ it("shows a run with loss, a cut that heals, and kills: live, and when it is ove
     expect(figures).toContain(`messages sent ${result.messages.sent.toLocaleString("en-US")} `);
     expect(figures).toContain(`lost ${result.messages.lost.toLocaleString("en-US")} `);
     expect(figures).toContain(`restarts ${result.restarts}`);
-    expect(figures).toContain(`the run took ${(result.elapsedMs / 1000).toFixed(2)} s`);
+    expect(figures).toContain(`duration ${(result.elapsedMs / 1000).toFixed(2)} s`);
     const text = (await page.textContent("main"))!;
     expect(text).toContain("--kill-every-ms 1500");
     expect(text).toContain("--copies 3");
     expect(text).toContain(`--secret-file ${join(dir, "page/secret.txt")}`);
-    expect(text).not.toMatch(/nobody may read|redis:|--watch|--again|While it ran/);
+    expect(text).not.toMatch(/these seven words|redis:|--watch|--again|During the run/);
     expect(errors).toEqual([]);
 
-    // Without a name it is the newest.
-    for (const what of [[join(dir, "page")], ["--dir", dir]]) {
-      const watching = startHearsay(["watch", ...what, "--port", "0"]);
-      const shown = /the report of page is at (\S+)/;
-      await eventually(() => shown.test(watching.stdout()) || watching.process.exitCode !== null);
-      await page.goto(shown.exec(watching.stdout())![1]!);
+    // Without a target, `watch` selects the newest run.
+    for (const target of [[join(dir, "page")], ["--dir", dir]]) {
+      const watching = startHearsay(["watch", ...target, "--port", "0"]);
+      const banner = /Serving the report of page at (\S+)/;
+      await eventually(() => banner.test(watching.stdout()) || watching.process.exitCode !== null);
+      await page.goto(banner.exec(watching.stdout())![1]!);
       expect(await page.textContent("h1")).toBe(won);
       watching.process.kill("SIGINT");
       expect((await watching.finished).code).toBe(0);

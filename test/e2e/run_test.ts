@@ -1,6 +1,4 @@
-/**
- * Goal: the main job works as a person runs it: real processes, a real Redis, a real file.
- */
+/** Tests `hearsay run` end to end, with real processes, Redis and files. */
 import { createHash, randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
 import { mkdir, readFile, writeFile } from "node:fs/promises";
@@ -22,7 +20,7 @@ import {
 const sha256 = (bytes: Uint8Array): string => createHash("sha256").update(bytes).digest("hex");
 
 describe("hearsay run", () => {
-  test("starts a Redis of its own, finds the secret and leaves its folder", async () => {
+  test("starts a private Redis, reconstructs the secret and writes the results directory", async () => {
     const dir = tempDirectory();
     const done = await hearsay(["run", "--dir", dir, "--run", "alone", "--quiet-ms", "300"]);
     expect(done.stderr).not.toMatch(/at .*\.ts/);
@@ -39,7 +37,7 @@ describe("hearsay run", () => {
     }
   });
 
-  test("gives back a real text file to the byte under loss and duplication", async () => {
+  test("reconstructs a text file exactly under loss and duplication", async () => {
     const run = freshRun();
     const dir = tempDirectory();
     const file = join(import.meta.dirname, "../../package-lock.json");
@@ -66,7 +64,7 @@ describe("hearsay run", () => {
     expect(config).toMatchObject({ out, hosted: 12 });
   });
 
-  test("gives back a megabyte of random bytes cut into chunks", async () => {
+  test("reconstructs 1 MiB of random bytes split into chunks", async () => {
     const run = freshRun();
     const dir = tempDirectory();
     const file = join(dir, "random.bin");
@@ -84,7 +82,7 @@ describe("hearsay run", () => {
     expect(config).not.toHaveProperty("killEveryMs");
   });
 
-  test("takes its options from the environment, and ticks by timer as well", async () => {
+  test("reads options from the environment and supports timer ticks", async () => {
     const run = freshRun();
     const env = {
       HEARSAY_ROBOTS: "3",
@@ -101,7 +99,7 @@ describe("hearsay run", () => {
     expect(resultOf(done)).toMatchObject({ robots: 3, bytes: 16 });
   });
 
-  test("gives up at its limit, says why and exits 1", async () => {
+  test("exits with code 1 and an explanation on timeout", async () => {
     const run = freshRun();
     const dir = tempDirectory();
     const plan = join(dir, "plan.json");
@@ -116,7 +114,7 @@ describe("hearsay run", () => {
     expect(resultOf(done)).toMatchObject({ winner: null, file: null, convergedMs: null });
   });
 
-  test("names the winner that cannot write, and why", async () => {
+  test("reports the winner and the cause when the output cannot be written", async () => {
     const run = freshRun();
     const dir = tempDirectory();
     const out = join(dir, "copy.txt");
@@ -124,7 +122,7 @@ describe("hearsay run", () => {
     const running = startHearsay(["run", ...onSharedRedis(run, dir), ...args, "--json"]);
     const record = join(dir, run, "run.json");
     await eventually(() => existsSync(record));
-    // It could be written when it was looked at.
+    // Make the path unwritable after the startup check has passed.
     await mkdir(out);
     const done = await running.finished;
     const { winner, file } = resultOf(done);
@@ -136,7 +134,7 @@ describe("hearsay run", () => {
     ]);
   });
 
-  test("names a winner key that nobody can claim", async () => {
+  test("reports an invalid value in the winner key", async () => {
     const run = freshRun();
     const dir = tempDirectory();
     const args = ["--robots", "3", "--quiet-ms", "1000", "--timeout-ms", "12000", "--json"];
@@ -154,17 +152,17 @@ describe("hearsay run", () => {
     expect(last).toMatch(new RegExp(`${key} .*"junk"`));
   });
 
-  test("names the faults of its plan that never fired", async () => {
+  test("reports fault rules that never fired", async () => {
     const run = freshRun();
     const dir = tempDirectory();
     const plan = join(dir, "plan.json");
-    await writeFile(plan, JSON.stringify({ rules: [{ kind: "loss", rate: 1, from: ["nobody"] }] }));
+    await writeFile(plan, JSON.stringify({ rules: [{ kind: "loss", rate: 1, from: ["r99"] }] }));
     const args = ["--faults", plan, "--robots", "3", "--quiet-ms", "100"];
     const done = await hearsay(["run", ...onSharedRedis(run, dir), ...args, "--json"]);
-    expect(done.stderr).toMatch(/this fault never fired: lose .* from nobody/);
+    expect(done.stderr).toMatch(/this fault never fired: drop .* from r99/);
   });
 
-  test("ends cleanly on Ctrl-C", async () => {
+  test("reports the interruption and exits on Ctrl-C", async () => {
     const run = freshRun();
     const args = ["--quiet-ms", "60000", "--robots", "3", "--no-live"];
     const running = startHearsay(["run", ...onSharedRedis(run, tempDirectory()), ...args]);

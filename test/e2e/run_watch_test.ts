@@ -1,6 +1,4 @@
-/**
- * Goal: who starts a run to see it in the browser sees it from its beginning, and as long as he likes.
- */
+/** Tests `hearsay run --watch` in an interactive terminal. */
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 
@@ -15,7 +13,7 @@ import { freshRun, redisUrl } from "../support/redis.ts";
 const SHIM = join(import.meta.dirname, "../../bin/hearsay.mjs");
 
 describe.skipIf(noPseudoTerminal())(`hearsay run --watch (${noPseudoTerminal()})`, () => {
-  it("waits at a terminal for somebody to look, and shows the end until Ctrl-C", async () => {
+  it("waits for a browser to connect and keeps serving the page until Ctrl-C", async () => {
     const run = freshRun();
     const dir = tempDirectory();
     const flags = ["--robots", "2", "--watch", "--no-live"];
@@ -23,7 +21,7 @@ describe.skipIf(noPseudoTerminal())(`hearsay run --watch (${noPseudoTerminal()})
     const terminal = inTerminal(command, { columns: 200, rows: 20 });
     onTestFinished(() => terminal.kill());
     const printed = (): string => terminal.chunks.map(({ text }) => text).join("");
-    const address = /live at (http:\S+\/): the run begins when you open it/;
+    const address = /live at (http:\S+\/): waiting briefly for you to open the page/;
     await eventually(() => address.test(printed()));
     const client = connect(redisUrl, { role: "commands", name: "test" });
     onTestFinished(() => close(client));
@@ -34,7 +32,7 @@ describe.skipIf(noPseudoTerminal())(`hearsay run --watch (${noPseudoTerminal()})
     try {
       const { page, errors } = await openWatched(browser);
       await page.goto(address.exec(printed())![1]!);
-      await eventually(() => /the page stays at \S+ until Ctrl-C/.test(printed()));
+      await eventually(() => /Still serving the page at \S+ until Ctrl-C/.test(printed()));
       await page.goto(address.exec(printed())![1]!);
       const report = join(dir, run, "report.html");
       await eventually(async () => (await page.textContent("#status"))!.endsWith(report));

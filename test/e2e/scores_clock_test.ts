@@ -1,6 +1,6 @@
 /**
- * Goal: a machine whose clock is an hour off neither freezes scores nor brings old ones back, also when its clock is
- * set right.
+ * Tests that one hour of clock skew neither blocks writes nor restores old scores, even after the
+ * clock is corrected.
  */
 import { expect, test } from "vitest";
 
@@ -14,7 +14,7 @@ const HOUR_MS = 3_600_000;
 test.each([
   ["ahead", HOUR_MS],
   ["behind", -HOUR_MS],
-])("each score stands until the next one while a clock is an hour %s", async (_, aheadMs) => {
+])("the latest write wins when one node's clock is an hour %s", async (_, aheadMs) => {
   const ports = await freePorts(3);
   const directories = ports.map(() => tempDirectory());
   const start = (i: number, skewMs: number): Promise<Running> => {
@@ -39,19 +39,19 @@ test.each([
     }
   };
 
-  // The others take over the time of the first one.
-  const wrong = await start(0, aheadMs);
+  // Start the skewed node first so that the others adopt its clock.
+  const skewed = await start(0, aheadMs);
   const others = [await start(1, 0), await start(2, 0)];
   await writeAtEach();
 
-  for (const node of [wrong, ...others]) node.process.kill("SIGTERM");
-  await Promise.all([wrong, ...others].map((node) => node.finished));
+  for (const node of [skewed, ...others]) node.process.kill("SIGTERM");
+  await Promise.all([skewed, ...others].map((node) => node.finished));
   await Promise.all(ports.map((_port, i) => start(i, 0)));
   for (const port of ports) expect(await scoreAt(port)).toBe(score);
   await writeAtEach();
 });
 
 async function scoreAt(port: number): Promise<number | undefined> {
-  const answer = await fetch(`http://127.0.0.1:${port}/players/eve`);
-  return ((await answer.json()) as { score?: number }).score;
+  const response = await fetch(`http://127.0.0.1:${port}/players/eve`);
+  return ((await response.json()) as { score?: number }).score;
 }

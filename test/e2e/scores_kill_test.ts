@@ -1,5 +1,6 @@
 /**
- * Goal: a score that was acknowledged outlives kill -9, and an open address is warned of.
+ * Tests that acknowledged scores survive SIGKILL, and the warning about unauthenticated public
+ * addresses.
  */
 import { expect, test } from "vitest";
 
@@ -10,7 +11,7 @@ import { startScores } from "../support/scores_nodes.ts";
 
 const KILLS = runs(3, 100);
 
-test(`nothing that was acknowledged is lost over ${KILLS} kills`, async () => {
+test(`loses no acknowledged score across ${KILLS} kills`, async () => {
   const [port] = await freePorts(1);
   const args = ["--addr", `127.0.0.1:${port}`, "--dir", tempDirectory()];
   const url = `http://127.0.0.1:${port}`;
@@ -21,10 +22,10 @@ test(`nothing that was acknowledged is lost over ${KILLS} kills`, async () => {
     for (const [id, score] of acknowledged) expect(state[id]!.score).toBeGreaterThanOrEqual(score);
     const writers = ["a", "b", "c"].map(async (id) => {
       for (let score = 1000 * generation; ; score++) {
-        const answer = await fetch(`${url}/update?playerId=${id}&score=${score}`, {
+        const response = await fetch(`${url}/update?playerId=${id}&score=${score}`, {
           method: "POST",
         });
-        if (answer.ok) acknowledged.set(id, score);
+        if (response.ok) acknowledged.set(id, score);
         if (score === 1000 * generation + 20 && id === "a") node.process.kill("SIGKILL");
       }
     });
@@ -34,9 +35,9 @@ test(`nothing that was acknowledged is lost over ${KILLS} kills`, async () => {
   expect(acknowledged.get("a")).toBeGreaterThanOrEqual(1000 * KILLS);
 });
 
-test("an open address is warned of in one line", async () => {
+test("warns when listening on a public address without authentication", async () => {
   const node = await startScores(["--addr", "0.0.0.0:0"]);
   expect(node.stderr()).toBe(
-    "hearsay: whoever reaches 0.0.0.0:0 can change scores: set --token-file and --key-file\n",
+    "hearsay: any client that can reach 0.0.0.0:0 can change scores: set --token-file and --key-file\n",
   );
 });

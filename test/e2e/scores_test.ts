@@ -1,6 +1,4 @@
-/**
- * Goal: the page of `hearsay scores` is true to the letter, and whoever knows only its first lines is served.
- */
+/** Tests the commands in docs/scores.md and compatibility with the reference server. */
 import { execFile } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -15,24 +13,24 @@ import { startScores } from "../support/scores_nodes.ts";
 const PAGE = readFileSync(join(import.meta.dirname, "../../docs/scores.md"), "utf8");
 const LINES = blocksOf(PAGE, ["sh"]).join("").replaceAll("\\\n", "").trim().split("\n");
 
-/** Puts ports that are free in the place of 8081 to 8083. */
+/** Returns a function that replaces ports 8081 to 8083 with `ports`. */
 function onPorts(ports: readonly number[]): (text: string) => string {
   return (text) => text.replaceAll(/808([123])/g, (_, i) => `${ports[i - 1]}`);
 }
 
-/** Runs a line of the page in a shell. */
+/** Runs a shell command and returns its stdout. */
 async function outputOf(line: string): Promise<string> {
   return (await promisify(execFile)("sh", ["-c", line])).stdout;
 }
 
-test("three nodes agree when the lines of the page are run as they stand", async () => {
+test("three nodes converge when the documented commands are run verbatim", async () => {
   const ports = await freePorts(3);
-  const here = onPorts(ports);
+  const withPorts = onPorts(ports);
   const starts = LINES.filter((line) => line.startsWith("npx hearsay scores --id"));
   expect(starts).toHaveLength(3);
-  await Promise.all(starts.map((line) => startScores(here(line).split(" ").slice(3))));
+  await Promise.all(starts.map((line) => startScores(withPorts(line).split(" ").slice(3))));
 
-  const [update, state, gossip] = LINES.filter((line) => line.startsWith("curl")).map(here);
+  const [update, state, gossip] = LINES.filter((line) => line.startsWith("curl")).map(withPorts);
   const alice = await outputOf(update!);
   expect(alice).toMatch(/^\{"alice":\{"score":100,"timestamp":\d{19}\}\}\n$/);
   await eventually(async () => (await outputOf(state!)) === alice);
@@ -44,18 +42,18 @@ test("three nodes agree when the lines of the page are run as they stand", async
     await eventually(async () => (await outputOf(`curl -s localhost:${port}/state`)) === all);
 });
 
-test("a session with the first server of this kind goes as it did then", async () => {
-  const here = onPorts(await freePorts(3));
+test("reproduces a recorded session of the reference server", async () => {
+  const withPorts = onPorts(await freePorts(3));
   const session = readFileSync(join(import.meta.dirname, "scores_session.txt"), "utf8");
   for (const step of session.split("$ ").slice(1)) {
     const end = step.indexOf("\n");
-    const [line, answer] = [here(step.slice(0, end)), step.slice(end + 1)];
+    const [line, expected] = [withPorts(step.slice(0, end)), step.slice(end + 1)];
     if (line.startsWith("gossiper")) {
       await startScores(line.split(" ").slice(1));
       continue;
     }
-    const ask = async (): Promise<string> => (await outputOf(line)).replaceAll(/\d{19}/g, "TIME");
-    await eventually(async () => (await ask()) === answer);
-    expect(await ask()).toBe(answer);
+    const query = async (): Promise<string> => (await outputOf(line)).replaceAll(/\d{19}/g, "TIME");
+    await eventually(async () => (await query()) === expected);
+    expect(await query()).toBe(expected);
   }
 });

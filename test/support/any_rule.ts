@@ -1,11 +1,11 @@
 /**
- * Any rule about messages, among robots a, b and c.
+ * fast-check arbitraries for message and partition rules among robots a, b and c.
  *
  * @module
  */
 import * as fc from "fast-check";
-import type { DivisionRule, MessageRule, RuleKind } from "../../robots/faults/plan.ts";
-import type { Sent } from "./fates.ts";
+import type { PartitionRule, MessageRule, RuleKind } from "../../robots/faults/plan.ts";
+import type { TestMessage } from "./fault_outcomes.ts";
 
 export const ROBOTS: readonly string[] = ["a", "b", "c"];
 
@@ -25,7 +25,7 @@ const anyScope = fc.record(
   { requiredKeys: [] },
 );
 
-/** Rules of one kind, with some of its fields. */
+/** Generates rules of `kind` with the given fields. */
 function rules<K extends RuleKind, F extends object>(
   kind: K,
   fields: fc.Arbitrary<F>,
@@ -38,13 +38,13 @@ function scoped<K extends RuleKind, F extends object, S extends object>(
   scope: fc.Arbitrary<S>,
   fields: fc.Arbitrary<F>,
 ): fc.Arbitrary<{ kind: K } & S & F> {
-  return fc.tuple(scope, fields).map(([about, given]) => ({ kind, ...about, ...given }));
+  return fc.tuple(scope, fields).map(([filters, given]) => ({ kind, ...filters, ...given }));
 }
 
 const rate = fc.record({ rate: anyRate });
 
-/** Rules that lose or refuse messages. */
-export const anyEnding: fc.Arbitrary<MessageRule | DivisionRule> = fc.oneof(
+/** Rules that drop or reject messages. */
+export const anyDrop: fc.Arbitrary<MessageRule | PartitionRule> = fc.oneof(
   scoped("loss", anyScope, rate),
   scoped("saturate", anyScope, rate),
   scoped("burst-loss", anyScope, fc.record({ enterRate: anyRate, leaveRate: anyRate })),
@@ -62,7 +62,7 @@ export const anyEnding: fc.Arbitrary<MessageRule | DivisionRule> = fc.oneof(
   rules("flapping", anyPeriod),
 );
 
-/** Rules that make messages late. */
+/** Rules that delay messages. */
 export const anyDelay: fc.Arbitrary<MessageRule> = fc.oneof(
   scoped("delay", anyScope, fc.record({ rate: anyRate, delayMs: anyMs, jitterMs: anyMs })),
   scoped("reorder", anyScope, fc.record({ rate: anyRate, delayMs: anyMs })),
@@ -81,7 +81,7 @@ const anyThrottle = scoped(
   fc.record({ messagesPerSec: fc.integer({ min: 1, max: 1000 }) }),
 );
 
-/** Rules that make messages more or other. */
+/** Rules that duplicate or corrupt messages. */
 const anyChange: fc.Arbitrary<MessageRule> = fc.oneof(
   scoped(
     "duplicate",
@@ -97,17 +97,17 @@ const anyChange: fc.Arbitrary<MessageRule> = fc.oneof(
   scoped("garbage", anyScope, rate),
 );
 
-/** Rules whose hits do not depend on when they began to apply: all but those that queue. */
-export const anyTimelessRule = fc.oneof(anyEnding, anyDelay, anyChange);
+/** Rules whose firings do not depend on when their window starts: all except throttle. */
+export const anyWindowIndependentRule = fc.oneof(anyDrop, anyDelay, anyChange);
 
-export const anyRule: fc.Arbitrary<MessageRule | DivisionRule> = fc.oneof(
-  anyTimelessRule,
+export const anyRule: fc.Arbitrary<MessageRule | PartitionRule> = fc.oneof(
+  anyWindowIndependentRule,
   anyThrottle,
 );
 
 export const anyRules = fc.array(anyRule, { maxLength: 6 });
 
-export const anyTraffic: fc.Arbitrary<Sent[]> = fc.array(
+export const anyTraffic: fc.Arbitrary<TestMessage[]> = fc.array(
   fc.record({ from: anyRobot, to: anyRobot, atMs: fc.nat(1000), carriesUpdate: fc.boolean() }),
   { maxLength: 40 },
 );

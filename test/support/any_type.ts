@@ -1,5 +1,5 @@
 /**
- * Every data type with something random to do, for tests that hold for all of them.
+ * Factories and random operations for every CRDT, for tests that cover all types.
  *
  * @module
  */
@@ -17,7 +17,7 @@ import { type Random, randomBelow } from "../../robots/engine/random.ts";
 
 export interface AnyType {
   readonly name: string;
-  /** An empty replica of the node, and what it does next each time it is called. */
+  /** Creates an empty replica and a function that applies a random operation to it. */
   make(node: string): { state: Entries; act: (random: Random, nowMs: number) => void };
 }
 
@@ -100,7 +100,7 @@ export const ANY_TYPE: readonly AnyType[] = [
       return {
         state,
         act(random) {
-          // Each node owns logs of its own, and commits in everybody's.
+          // Each node appends only to its own logs but commits offsets in shared ones.
           if (random() < 0.7) state.append(`${node}${anyKey(random)}`, anyBytes(random));
           else state.commit(anyKey(random), randomBelow(random, 100));
         },

@@ -1,13 +1,14 @@
 /**
- * The rules of the house (ARCHITECTURE.md), as a function from source files to what breaks them.
+ * Checks source files against the rules in ARCHITECTURE.md.
  *
  * @module
  */
 import { posix } from "node:path";
 import { readSyntax, type Syntax } from "./syntax.ts";
 
-/** Rooms from the bottom up. Whoever stands higher may import from below, never the other way. */
-const FLOORS: readonly (readonly string[])[] = [
+/** Layers from lowest to highest. A layer may import only from lower layers. */
+const LAYERS: readonly (readonly string[])[] = [
+  ["robots/errors.ts"],
   ["robots/crdt"],
   ["robots/reconcile"],
   ["robots/engine"],
@@ -18,7 +19,7 @@ const FLOORS: readonly (readonly string[])[] = [
   ["robots/runtime"],
   ["robots/node"],
   ["robots/gossip"],
-  // Rooms side by side never see each other.
+  // Directories in the same layer must not import each other.
   ["robots/secret", "robots/mesh"],
   ["robots/redis", "robots/mod.ts"],
   ["robots/process"],
@@ -48,14 +49,14 @@ const SOURCES = ["robots", "coordinator", "apps", "cli"];
 /** Application logic that may import only its own directory, robots/ and the wire format. */
 const APP_CORES = ["apps/chat/core", "apps/glomers", "apps/scores/core"];
 
-/** Generated code about bytes: this floor and those above know bytes, those below do not. */
+/** Generated wire format code, available only to the transport layer and above. */
 const WIRE = "proto/gen";
-const WIRE_FLOOR = floorOf("robots/transport");
+const WIRE_LAYER = layerOf("robots/transport");
 
 /** Data types and interfaces that checkers may import. */
-const CONTRACTS = ["robots/crdt", "robots/reconcile", "robots/engine"];
+const CONTRACTS = ["robots/errors.ts", "robots/crdt", "robots/reconcile", "robots/engine"];
 
-/** Rooms without time, chance or I/O. */
+/** Modules that must not use clocks, unseeded randomness or I/O. */
 const PURE = [
   ...CONTRACTS,
   "coordinator/workbench/checkers",
@@ -64,13 +65,13 @@ const PURE = [
   "robots/secret/winner_protocol.ts",
 ];
 
-/** They know the contracts of what they judge, and not its code. */
-const JUDGES = ["coordinator/workbench/checkers", "coordinator/simulator/invariants"];
+/** Checkers may import the contracts of the system under test, but not its implementation. */
+const CHECKERS = ["coordinator/workbench/checkers", "coordinator/simulator/invariants"];
 
-/** Packages that are pure themselves. */
+/** Packages that pure modules may import. */
 const PURE_PACKAGES = ["pure-rand"];
 
-/** What a pure room must not even name. */
+/** Globals that pure modules must not reference. */
 const IMPURE = [
   "setTimeout",
   "setInterval",
@@ -95,17 +96,20 @@ const IMPURE = [
   "Function",
 ];
 
-/** Where values of other people's nodes go through. Only `robots/engine/json.ts` keeps their numbers exact. */
+/**
+ * Directories that handle JSON from third-party nodes. They must use `robots/engine/json.ts`, which
+ * preserves big integers.
+ */
 const EXACT = ["robots/node", "apps/glomers", "coordinator/workbench"];
 
-/** Only this file knows what a key in Redis is called. */
+/** The only file allowed to build Redis key names. */
 const KEYS = "robots/redis/keys.ts";
 
-/** The beginning of a key. In messages to people a space follows: `hearsay: cannot …`. */
-const KEY_BEGINNING = /hearsay:(?! )/;
+/** Matches the Redis key prefix but not the error prefix in `hearsay: cannot …`. */
+const KEY_PREFIX = /hearsay:(?! )/;
 
-/** A hundred of these may start at once, so they load no more than they need. */
-const START_UP = {
+/** Heavy packages that robots must not load at startup, since 100 robots may start at once. */
+const STARTUP = {
   program: "robots/main.ts",
   packages: ["bullmq", "zod", "commander"],
 };
@@ -114,7 +118,7 @@ const SNAKE_CASE = /^[a-z0-9]+(_[a-z0-9]+)*$/;
 
 const MODULE_HEADER = /^(#!.*\n)?\/\*\*(?:(?!\*\/)[^])*@module\b/;
 
-/** A project as text. */
+/** Source text by file path. */
 export type Files = ReadonlyMap<string, string>;
 
 interface Parsed {
@@ -124,10 +128,10 @@ interface Parsed {
 }
 
 /**
- * Holds every rule against `files` and says what breaks which, a line each, sorted.
+ * Checks all rules and returns one line per violation, sorted.
  *
- * @param files Sources by path below the root, with `/`. Generated files may be there as targets of
- * imports; nothing else is asked of them.
+ * @param files Sources by root-relative POSIX path. Generated files are valid import targets but
+ *   are not checked.
  */
 export function violationsOf(files: Files): string[] {
   const parsed = [...files]
@@ -135,81 +139,80 @@ export function violationsOf(files: Files): string[] {
     .map(([path, source]) => ({ path, source, syntax: readSyntax(path, source) }));
   return [
     ...parsed.flatMap((file) => [
-      ...looks(file),
-      ...(isIn(file.path, PURE) ? impurities(file) : []),
-      ...keyNames(file),
-      ...roundedNumbers(file),
-      ...file.syntax.imports.flatMap(({ specifier }) => badImport(file.path, specifier, files)),
+      ...checkConventions(file),
+      ...(isIn(file.path, PURE) ? checkPurity(file) : []),
+      ...checkKeyNames(file),
+      ...checkJsonUsage(file),
+      ...file.syntax.imports.flatMap(({ specifier }) => checkImport(file.path, specifier, files)),
     ]),
-    ...cycles(parsed),
-    ...startUp(parsed),
+    ...findCycles(parsed),
+    ...checkStartup(parsed),
   ].sort();
 }
 
-/** Name and header. */
-function looks({ path, source }: Parsed): string[] {
+/** Checks the file name and module header. */
+function checkConventions({ path, source }: Parsed): string[] {
   const found: string[] = [];
   const names = path.replace(/\.[a-z.]+$/, "").split("/");
-  if (!names.every((name) => SNAKE_CASE.test(name)))
-    found.push(`${path}: its name must be snake_case`);
+  if (!names.every((name) => SNAKE_CASE.test(name))) found.push(`${path}: path must be snake_case`);
   if (isIn(path, SOURCES) && !MODULE_HEADER.test(source)) {
-    found.push(`${path}: it must begin with a doc comment that has @module`);
+    found.push(`${path}: must begin with a @module doc comment`);
   }
   return found;
 }
 
-function impurities({ path, syntax }: Parsed): string[] {
+function checkPurity({ path, syntax }: Parsed): string[] {
   const found = IMPURE.filter((name) => syntax.globals.has(name)).map(
-    (name) => `${path}: a pure room must not use ${name}`,
+    (name) => `${path}: a pure module must not use ${name}`,
   );
-  if (syntax.computedImports > 0) found.push(`${path}: a pure room must not compute imports`);
+  if (syntax.computedImports > 0) found.push(`${path}: a pure module must not compute imports`);
   for (const { specifier } of syntax.imports) {
     if (isRelative(specifier) || PURE_PACKAGES.includes(packageOf(specifier))) continue;
-    found.push(`${path}: a pure room must not import ${specifier}`);
+    found.push(`${path}: a pure module must not import ${specifier}`);
   }
   return found;
 }
 
-function roundedNumbers({ path, syntax }: Parsed): string[] {
+function checkJsonUsage({ path, syntax }: Parsed): string[] {
   if (!isIn(path, EXACT) || !syntax.globals.has("JSON")) return [];
-  return [`${path}: parseJson and stringifyJson must take the place of JSON, which rounds numbers`];
+  return [`${path}: use parseJson and stringifyJson instead of JSON, which rounds big integers`];
 }
 
-function keyNames({ path, syntax }: Parsed): string[] {
+function checkKeyNames({ path, syntax }: Parsed): string[] {
   if (path === KEYS || !isIn(path, SOURCES)) return [];
   return syntax.texts
-    .filter((text) => KEY_BEGINNING.test(text))
-    .map((text) => `${path}: only ${KEYS} names keys of Redis: ${JSON.stringify(text)}`);
+    .filter((text) => KEY_PREFIX.test(text))
+    .map((text) => `${path}: only ${KEYS} may build Redis keys: ${JSON.stringify(text)}`);
 }
 
-function badImport(path: string, specifier: string, files: Files): string[] {
+function checkImport(path: string, specifier: string, files: Files): string[] {
   if (!isRelative(specifier)) return [];
   const target = resolve(path, specifier);
   const form = isIn(target, [WIRE]) ? /\.js$/ : path.endsWith(".mjs") ? /\.(mjs|ts)$/ : /\.ts$/;
   if (!form.test(specifier)) {
-    return [`${path}: an import must name the file with its ending: ${specifier}`];
+    return [`${path}: import must include the source file extension: ${specifier}`];
   }
-  if (!files.has(target)) return [`${path}: there is no ${target}`];
-  return mayImport(path, target) ? [] : [`${path}: it must not import ${target}`];
+  if (!files.has(target)) return [`${path}: cannot resolve ${target}`];
+  return mayImport(path, target) ? [] : [`${path}: must not import ${target}`];
 }
 
 function mayImport(path: string, target: string): boolean {
-  // Tests look at everything; the tools that draw the docs borrow their screen.
+  // Documentation tools share polling, port and pseudo-terminal helpers with the tests.
   if (isIn(target, ["test"])) return isIn(path, ["test", "tools"]);
   if (isIn(target, ["bench"])) return isIn(path, ["test", "bench"]);
   if (!isIn(path, SOURCES)) return true;
-  const floor = floorOf(path);
-  if (isIn(target, [WIRE])) return floor >= WIRE_FLOOR && !isIn(path, PURE);
-  const targetFloor = floorOf(target);
-  if (targetFloor < 0) return false;
+  const layer = layerOf(path);
+  if (isIn(target, [WIRE])) return layer >= WIRE_LAYER && !isIn(path, PURE);
+  const targetLayer = layerOf(target);
+  if (targetLayer < 0) return false;
   const core = APP_CORES.find((directory) => isIn(path, [directory]));
   if (core !== undefined) return isIn(target, [core, "robots"]);
-  if (roomOf(path) === roomOf(target)) return true;
-  return isIn(path, JUDGES) ? isIn(target, CONTRACTS) : targetFloor < floor;
+  if (directoryOf(path) === directoryOf(target)) return true;
+  return isIn(path, CHECKERS) ? isIn(target, CONTRACTS) : targetLayer < layer;
 }
 
-/** Files that import each other, also through others; types count, as a house has no such stairs. */
-function cycles(parsed: readonly Parsed[]): string[] {
+/** Finds direct and indirect import cycles, including type-only imports. */
+function findCycles(parsed: readonly Parsed[]): string[] {
   const graph = new Map(
     parsed.map(({ path, syntax }) => [path, targetsOf(path, syntax, () => true)]),
   );
@@ -218,7 +221,7 @@ function cycles(parsed: readonly Parsed[]): string[] {
   const walk = (path: string, trail: readonly string[]): void => {
     const start = trail.indexOf(path);
     if (start >= 0)
-      found.push(`${path}: imports in a circle: ${[...trail.slice(start), path].join(" -> ")}`);
+      found.push(`${path}: import cycle: ${[...trail.slice(start), path].join(" -> ")}`);
     if (start >= 0 || done.has(path)) return;
     for (const target of graph.get(path) ?? []) walk(target, [...trail, path]);
     done.add(path);
@@ -227,21 +230,22 @@ function cycles(parsed: readonly Parsed[]): string[] {
   return found;
 }
 
-/** Packages that {@linkcode START_UP} must not load, and by which way it does. */
-function startUp(parsed: readonly Parsed[]): string[] {
+/** Reports packages forbidden by {@linkcode STARTUP}, with the import chain that loads each one. */
+function checkStartup(parsed: readonly Parsed[]): string[] {
   const byPath = new Map(parsed.map((file) => [file.path, file]));
-  const ways = new Map([[START_UP.program, START_UP.program]]);
+  const chains = new Map([[STARTUP.program, STARTUP.program]]);
   const found: string[] = [];
-  // A map gives what is added while it is read, so this is a walk through the graph.
-  for (const [path, way] of ways) {
+  // Breadth-first search: Map iteration also visits entries added during the loop.
+  for (const [path, chain] of chains) {
     const syntax = byPath.get(path)?.syntax;
     if (syntax === undefined) continue;
     for (const { specifier, typeOnly, lazy } of syntax.imports) {
-      if (typeOnly || lazy || !START_UP.packages.includes(packageOf(specifier))) continue;
-      found.push(`${START_UP.program}: it must not load ${specifier}: ${way}`);
+      if (typeOnly || lazy || !STARTUP.packages.includes(packageOf(specifier))) continue;
+      found.push(`${STARTUP.program}: must not load ${specifier}: ${chain}`);
     }
     const loaded = targetsOf(path, syntax, ({ typeOnly, lazy }) => !typeOnly && !lazy);
-    for (const target of loaded) if (!ways.has(target)) ways.set(target, `${way} -> ${target}`);
+    for (const target of loaded)
+      if (!chains.has(target)) chains.set(target, `${chain} -> ${target}`);
   }
   return found;
 }
@@ -249,10 +253,10 @@ function startUp(parsed: readonly Parsed[]): string[] {
 function targetsOf(
   path: string,
   { imports }: Syntax,
-  wanted: (each: Syntax["imports"][number]) => boolean,
+  predicate: (each: Syntax["imports"][number]) => boolean,
 ): string[] {
   return imports
-    .filter((each) => isRelative(each.specifier) && wanted(each))
+    .filter((each) => isRelative(each.specifier) && predicate(each))
     .map(({ specifier }) => resolve(path, specifier));
 }
 
@@ -273,19 +277,21 @@ function isGenerated(path: string): boolean {
   return isIn(path, [WIRE]);
 }
 
-function isIn(path: string, rooms: readonly string[]): boolean {
-  return rooms.some((room) => path === room || path.startsWith(`${room}/`));
+function isIn(path: string, directories: readonly string[]): boolean {
+  return directories.some((directory) => path === directory || path.startsWith(`${directory}/`));
 }
 
 /** Returns the most specific entry of the layer table that contains `path`. */
-function roomOf(path: string): string | undefined {
-  return FLOORS.flat()
-    .filter((room) => isIn(path, [room]))
+function directoryOf(path: string): string | undefined {
+  return LAYERS.flat()
+    .filter((directory) => isIn(path, [directory]))
     .sort((a, b) => b.length - a.length)[0];
 }
 
-/** -1 outside the house. */
-function floorOf(path: string): number {
-  const room = roomOf(path);
-  return room === undefined ? -1 : FLOORS.findIndex((rooms) => rooms.includes(room));
+/** Returns the layer index of `path`, or -1 if it belongs to no layer. */
+function layerOf(path: string): number {
+  const directory = directoryOf(path);
+  return directory === undefined
+    ? -1
+    : LAYERS.findIndex((directories) => directories.includes(directory));
 }

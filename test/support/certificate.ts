@@ -1,5 +1,5 @@
 /**
- * A certificate for 127.0.0.1 that signs itself.
+ * Generates a self-signed certificate for 127.0.0.1.
  *
  * @module
  */
@@ -8,7 +8,10 @@ import { join } from "node:path";
 import type { TestContext } from "vitest";
 import { tempDirectory } from "./hearsay.ts";
 
-/** The files of a new certificate and its key. Skips the test without an openssl that can make one. */
+/**
+ * Creates a certificate and key and returns their paths. Skips the test if openssl is missing or
+ * too old.
+ */
 export function selfSigned(context: TestContext): { readonly cert: string; readonly key: string } {
   const directory = tempDirectory();
   const [cert, key] = [join(directory, "cert.pem"), join(directory, "key.pem")];

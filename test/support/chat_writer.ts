@@ -1,5 +1,6 @@
 /**
- * A process that keeps messages on disk as quickly as it can, and prints the key of each one that is durable.
+ * Child process that appends messages to a journal in a loop and prints each key once it is
+ * durable.
  *
  * @module
  */

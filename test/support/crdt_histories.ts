@@ -1,6 +1,6 @@
 /**
- * What replicas of a data type can go through: local operations at any time of day, and entries that
- * reach others in part. While it happens their watchers and their version vectors are held to account.
+ * Random CRDT histories of local operations and partial syncs. Watcher notifications and version
+ * vectors are checked after every step.
  *
  * @module
  */
@@ -20,15 +20,15 @@ export type Operation<S> = (state: S, nowMs: number) => void;
 
 export interface TypeUnderTest<S extends Entries> {
   readonly name: string;
-  /** An empty replica of the node with this name. */
+  /** Creates an empty replica named `node`. */
   make(node: string): S;
-  /** One local operation, drawn by fast-check: applied to a replica at nowMs. */
+  /** Generator of local operations. */
   readonly operation: fc.Arbitrary<Operation<S>>;
-  /** A few operations whose every combination is tried: 3 to 5. */
-  readonly few: readonly Operation<S>[];
+  /** Three to five operations whose combinations are tested exhaustively. */
+  readonly sampleOperations: readonly Operation<S>[];
 }
 
-/** One thing that happens. Replicas are numbers, taken modulo how many there are. */
+/** A local operation or a partial sync. Replica indexes wrap around. */
 type Step<S> =
   | { readonly at: number; readonly operation: Operation<S>; readonly nowMs: number }
   | { readonly from: number; readonly to: number; readonly parts: number; readonly nowMs: number };
@@ -38,22 +38,22 @@ export interface History<S> {
   readonly steps: readonly Step<S>[];
 }
 
-/** Later than every stamp of a history: here nothing is ahead. */
+/** A time later than any timestamp in a history, so that no entry is rejected as `ahead`. */
 export const LATE_MS = 2 ** 40;
 
-/** Two replicas are enough for most mistakes; the fifth finds hardly any more. */
+/** Two replicas expose most bugs, and a fifth rarely finds more. */
 const NODES = ["a", "b", "c", "d", "e"] as const;
 
-/** A replica that only hears. */
+/** Name of a replica that never writes. */
 export const OBSERVER = "z";
 
-/** Bits of {@linkcode Step.parts}. */
+/** Width of the `parts` bitmask, which selects the entries to sync. */
 const PARTS = 16;
 
-/** Few enough that times are often equal, far enough apart that some stamps are ahead; in any order. */
+/** Generates unordered times with frequent ties and occasional large skew. */
 const times = fc.oneof(fc.constantFrom(0, 1_000, 1_001), fc.integer({ min: 0, max: 200_000 }));
 
-/** Histories of 2 to 5 replicas of `type`. */
+/** Generates histories for 2 to 5 replicas of `type`. */
 export function histories<S extends Entries>(
   type: TypeUnderTest<S>,
   stepsMax = 25,
@@ -77,7 +77,7 @@ export function histories<S extends Entries>(
   });
 }
 
-/** Replicas of one type, and everything that any of them ever held. */
+/** A group of replicas that records every entry they have stored. */
 export class Group<S extends Entries> {
   readonly states: readonly S[];
   readonly #mirrors: readonly Mirror[];
@@ -89,89 +89,99 @@ export class Group<S extends Entries> {
     this.#seen = this.states.map((state) => state.versions?.seen());
   }
 
-  /** The replicas after all of `history`. */
+  /** Creates a group and replays `history` on it. */
   static after<S extends Entries>(type: TypeUnderTest<S>, history: History<S>): Group<S> {
     const group = new Group(type, history.replicas);
     for (const step of history.steps) {
       if ("at" in step) group.operate(step.at, step.operation, step.nowMs);
-      else group.pass(step.from, step.to, step.nowMs, step.parts);
+      else group.sync(step.from, step.to, step.nowMs, step.parts);
     }
     return group;
   }
 
-  /** Every entry that any replica ever held, also those that others have replaced. */
-  everHeld(): Uint8Array[] {
+  /** Returns every entry that any replica has stored, including superseded entries. */
+  allEntries(): Uint8Array[] {
     const entries = new Map<string, Uint8Array>();
     for (const mirror of this.#mirrors) {
-      for (const entry of mirror.everHeld) entries.set(hex(entry), entry);
+      for (const entry of mirror.allEntries) entries.set(hex(entry), entry);
     }
     return [...entries.values()];
   }
 
   operate(at: number, operation: Operation<S>, nowMs: number): void {
     operation(this.#at(at), nowMs);
-    this.#hold(at % this.states.length);
+    this.#checkInvariants(at % this.states.length);
   }
 
-  /** Hands the entries of one replica that `parts` says to another. */
-  pass(from: number, to: number, nowMs: number, parts = 2 ** PARTS - 1): void {
+  /** Joins the entries selected by the `parts` bitmask from one replica into another. */
+  sync(from: number, to: number, nowMs: number, parts = 2 ** PARTS - 1): void {
     const source = this.#at(from);
     const target = this.#at(to);
     let at = 0;
     for (const key of source.keys()) {
       if (((parts >> (at++ % PARTS)) & 1) === 0) continue;
       const outcome = target.join(source.entry(key)!, nowMs);
-      must(
+      assertTrue(
         outcome === "added" || outcome === "known" || outcome === "ahead",
-        `an entry of an honest replica was ${outcome}`,
+        `a valid entry was rejected as ${outcome}`,
       );
     }
-    this.#hold(to % this.states.length);
+    this.#checkInvariants(to % this.states.length);
   }
 
   #at(replica: number): S {
     return this.states[replica % this.states.length]!;
   }
 
-  #hold(at: number): void {
+  #checkInvariants(at: number): void {
     const state = this.states[at]!;
-    mustEqual(encodeState(state), this.#mirrors[at]!.encoded(), "the watcher was told otherwise");
+    assertBytesEqual(
+      encodeState(state),
+      this.#mirrors[at]!.encoded(),
+      "the state differs from the watcher's copy",
+    );
     for (const key of state.keys()) {
-      must(state.keyOf(state.entry(key)!) === key, `the entry at "${key}" has another key`);
+      assertTrue(
+        state.keyOf(state.entry(key)!) === key,
+        `the entry at "${key}" decodes to a different key`,
+      );
     }
     const seen = state.versions?.seen();
     if (seen === undefined) return;
-    must(!exceedsVersions(this.#seen[at]!, seen), "what was seen was forgotten");
+    assertTrue(!exceedsVersions(this.#seen[at]!, seen), "the version vector moved backward");
     this.#seen[at] = seen;
   }
 }
 
-/** Follows a state by what its watcher is told, and by nothing else. */
+/** Reconstructs a state solely from watcher notifications. */
 export class Mirror implements EntryWatcher {
-  readonly everHeld: Uint8Array[] = [];
+  readonly allEntries: Uint8Array[] = [];
   readonly #entries = new Map<string, Uint8Array>();
 
   constructor(state: Entries) {
     for (const key of state.keys()) this.#entries.set(key, state.entry(key)!);
-    this.everHeld.push(...this.#entries.values());
+    this.allEntries.push(...this.#entries.values());
     state.watch(this);
   }
 
   changed(key: string, before: Uint8Array | undefined, after: Uint8Array | undefined): void {
-    must(
+    assertTrue(
       sameBytes(this.#entries.get(key), before),
-      `the watcher was told a wrong past of "${key}"`,
+      `the watcher received an incorrect previous value for "${key}"`,
     );
-    must(!sameBytes(before, after), `the watcher was told of no change of "${key}"`);
+    assertTrue(
+      !sameBytes(before, after),
+      `the watcher was notified although "${key}" did not change`,
+    );
     if (after === undefined) this.#entries.delete(key);
     else {
       const entry = after.slice();
       this.#entries.set(key, entry);
-      this.everHeld.push(entry);
+      this.allEntries.push(entry);
     }
   }
 
-  /** The encoding of a state of the entries that were told of. */
+  /** Returns the encoding of the reconstructed state. */
   encoded(): Uint8Array {
     const writer = new ByteWriter().number(this.#entries.size);
     for (const key of [...this.#entries.keys()].sort()) writer.bytes(this.#entries.get(key)!);
@@ -179,37 +189,40 @@ export class Mirror implements EntryWatcher {
   }
 }
 
-/** A new replica into which `encoded` states were joined, one after the other. */
-export function joined<S extends Entries>(
+/** Joins the encoded states, in order, into a new replica. */
+function joinStates<S extends Entries>(
   type: TypeUnderTest<S>,
   ...encoded: readonly Uint8Array[]
 ): S {
   const state = type.make(OBSERVER);
   for (const bytes of encoded) {
     const outcome = joinState(state, bytes, LATE_MS);
-    must(outcome === "added" || outcome === "known", `a state of an honest replica was ${outcome}`);
+    assertTrue(
+      outcome === "added" || outcome === "known",
+      `a valid state was rejected as ${outcome}`,
+    );
   }
   return state;
 }
 
-/** The bytes of a new replica into which `encoded` states were joined, one after the other. */
-export function joinedBytes<S extends Entries>(
+/** Returns the encoded join of the given encoded states. */
+export function joinEncoded<S extends Entries>(
   type: TypeUnderTest<S>,
   ...encoded: readonly Uint8Array[]
 ): Uint8Array {
-  return encodeState(joined(type, ...encoded));
+  return encodeState(joinStates(type, ...encoded));
 }
 
-/** Much faster than `expect`, which would be most of the work of these tests. */
-export function must(holds: boolean, otherwise: string): void {
-  if (!holds) throw new Error(otherwise);
+/** Asserts a condition without `expect`, whose overhead would dominate these tests. */
+export function assertTrue(condition: boolean, message: string): void {
+  if (!condition) throw new Error(message);
 }
 
-export function mustEqual(a: Uint8Array, b: Uint8Array, otherwise: string): void {
-  if (!equalBytes(a, b)) throw new Error(`${otherwise}: ${hex(a)} and ${hex(b)}`);
+export function assertBytesEqual(a: Uint8Array, b: Uint8Array, message: string): void {
+  if (!equalBytes(a, b)) throw new Error(`${message}: ${hex(a)} and ${hex(b)}`);
 }
 
-/** The items in another order. */
+/** Returns a shuffled copy of `items`. */
 export function shuffled<T>(items: readonly T[], seed: number): T[] {
   return shuffle([...items], seededRandom(`${seed}`));
 }
@@ -218,7 +231,7 @@ export function hex(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("hex");
 }
 
-/** The bytes of `digits`, between which there may be spaces. */
+/** Parses hex digits, ignoring spaces. */
 export function fromHex(digits: string): Uint8Array {
   return new Uint8Array(Buffer.from(digits.replaceAll(" ", ""), "hex"));
 }

@@ -1,6 +1,6 @@
 /**
- * The laws that every data type keeps, whatever it is for: a state is a join-semilattice made of
- * entries, has one encoding, tells its watcher everything, and is afraid of no bytes.
+ * Shared property tests for all CRDTs: semilattice laws, canonical encoding, watcher notifications
+ * and robustness against corrupt input.
  *
  * @module
  */
@@ -14,43 +14,43 @@ import {
   Group,
   hex,
   histories,
-  joinedBytes,
+  joinEncoded,
   LATE_MS,
   Mirror,
-  must,
-  mustEqual,
+  assertTrue,
+  assertBytesEqual,
   OBSERVER,
   type Operation,
   shuffled,
   type TypeUnderTest,
 } from "./crdt_histories.ts";
-import { holdsTheLawsOfVersions } from "./crdt_version_laws.ts";
+import { testVersionLaws } from "./crdt_version_laws.ts";
 import { runs } from "./runs.ts";
 
 export type { TypeUnderTest } from "./crdt_histories.ts";
 
-/** No stamp that a reader accepts lies after it. */
+/** The latest time that a decoded timestamp can have. */
 const END_MS = Math.floor(Number.MAX_SAFE_INTEGER / 2);
 
-/** Up to here every order of entries is tried, beyond it some. */
+/** Maximum number of entries for which all permutations are tested. */
 const PERMUTED_MAX = 4;
 
-const NOTHING = new Uint8Array(0);
+const EMPTY = new Uint8Array(0);
 
-/** Trying every change of every byte takes thousands of joins for each entry. */
-const RUNS_OF_MANY_BYTES = 10;
+/** Few runs, because testing every single-byte change takes thousands of joins per entry. */
+const MUTATION_RUNS = 10;
 
-/** Declares the tests of every law for a type. */
-export function holdsTheLaws<S extends Entries>(type: TypeUnderTest<S>): void {
-  describe(`${type.name} keeps the laws`, () => {
+/** Registers the CRDT law tests for `type`. */
+export function testCrdtLaws<S extends Entries>(type: TypeUnderTest<S>): void {
+  describe(`CRDT laws for ${type.name}`, () => {
     const seeds = fc.integer();
 
-    test("a join is commutative, associative and idempotent", () => {
+    test("join is commutative, associative and idempotent", () => {
       fc.assert(
         fc.property(histories(type), (history) => {
           const { states } = Group.after(type, history);
           const [a, b, c = a] = states.map(encodeState) as [Uint8Array, Uint8Array, Uint8Array?];
-          const join = (...encoded: Uint8Array[]): Uint8Array => joinedBytes(type, ...encoded);
+          const join = (...encoded: Uint8Array[]): Uint8Array => joinEncoded(type, ...encoded);
           expect(join(a, b), "commutative").toEqual(join(b, a));
           expect(join(join(a, b), c), "associative").toEqual(join(a, join(b, c)));
           expect(join(a, a), "idempotent").toEqual(a);
@@ -58,30 +58,33 @@ export function holdsTheLaws<S extends Entries>(type: TypeUnderTest<S>): void {
       );
     });
 
-    test("replicas that hear all of each other are the same, whatever they went through", () => {
+    test("fully synced replicas are equal after any history", () => {
       fc.assert(
         fc.property(histories(type), seeds, (history, seed) => {
           const group = Group.after(type, history);
-          const entries = group.everHeld();
+          const entries = group.allEntries();
           const encoded = group.states.map(encodeState);
-          const all = joinedBytes(type, ...encoded);
+          const all = joinEncoded(type, ...encoded);
           for (const state of group.states) {
             for (const bytes of shuffled(encoded, seed)) joinState(state, bytes, LATE_MS);
             expect(encodeState(state)).toEqual(all);
             for (const entry of entries) {
-              must(state.join(entry, LATE_MS) === "known", `an old entry was news: ${hex(entry)}`);
+              assertTrue(
+                state.join(entry, LATE_MS) === "known",
+                `an old entry was not reported as known: ${hex(entry)}`,
+              );
             }
           }
         }),
       );
     });
 
-    test("entries give the same bytes and digest in any order and any number of times", () => {
+    test("the encoding and digest are independent of entry order and duplication", () => {
       fc.assert(
         fc.property(histories(type), seeds, (history, seed) => {
           const group = Group.after(type, history);
-          const entries = group.everHeld();
-          const all = joinedBytes(type, ...group.states.map(encodeState));
+          const entries = group.allEntries();
+          const all = joinEncoded(type, ...group.states.map(encodeState));
           const digests = new Set<string>();
           for (const order of [0, 1, 2]) {
             const state = type.make(OBSERVER);
@@ -96,33 +99,34 @@ export function holdsTheLaws<S extends Entries>(type: TypeUnderTest<S>): void {
       );
     });
 
-    test("check says what join does, only what is added changes anything, and it stays", () => {
+    test("check predicts join, only added entries change the state, and joined entries stay known", () => {
       fc.assert(
         fc.property(histories(type), histories(type, 10), seeds, (history, other, seed) => {
           const group = Group.after(type, history);
           const random = seededRandom(`${seed}`);
           const joined: Uint8Array[] = [];
-          for (const entry of shuffled(group.everHeld(), seed)) {
+          for (const entry of shuffled(group.allEntries(), seed)) {
             const at = randomBelow(random, group.states.length);
             const state = group.states[at]!;
             const nowMs = random() < 0.5 ? LATE_MS : randomBelow(random, 200_000);
-            const outcome = mustJoinAsChecked(state, entry, nowMs);
+            const outcome = checkAndJoin(state, entry, nowMs);
             if (at !== 0 || (outcome !== "added" && outcome !== "known")) continue;
             joined.push(entry);
             for (const old of joined) {
-              // Whatever the time: what was believed once is not doubted again.
-              expect(mustJoinAsChecked(state, old, 0), hex(old)).toBe("known");
+              // An accepted entry must stay known even at an earlier local time.
+              expect(checkAndJoin(state, old, 0), hex(old)).toBe("known");
             }
           }
-          // Those of another history with the same names: anything may come of it but a surprise.
-          for (const entry of Group.after(type, other).everHeld()) {
-            mustJoinAsChecked(group.states[0]!, entry, LATE_MS);
+          // Entries from another history with the same node names may have any outcome, but check
+          // and join must agree.
+          for (const entry of Group.after(type, other).allEntries()) {
+            checkAndJoin(group.states[0]!, entry, LATE_MS);
           }
         }),
       );
     });
 
-    test("a state comes back from its bytes to the byte", () => {
+    test("a state round-trips through its encoding", () => {
       fc.assert(
         fc.property(histories(type), (history) => {
           for (const state of Group.after(type, history).states) {
@@ -137,17 +141,17 @@ export function holdsTheLaws<S extends Entries>(type: TypeUnderTest<S>): void {
       );
     });
 
-    test("a watcher that begins late hears exactly what changes from then on", () => {
+    test("a watcher attached to a populated state receives exactly the later changes", () => {
       fc.assert(
         fc.property(histories(type), seeds, (history, seed) => {
           const group = Group.after(type, history);
           const state = group.states[0]!;
           const mirror = new Mirror(state);
-          for (const entry of shuffled(group.everHeld(), seed)) {
+          for (const entry of shuffled(group.allEntries(), seed)) {
             state.join(entry, LATE_MS);
             expect(mirror.encoded()).toEqual(encodeState(state));
           }
-          for (const operation of type.few) {
+          for (const operation of type.sampleOperations) {
             operation(state, LATE_MS);
             expect(mirror.encoded()).toEqual(encodeState(state));
           }
@@ -155,30 +159,32 @@ export function holdsTheLaws<S extends Entries>(type: TypeUnderTest<S>): void {
       );
     });
 
-    test("a change of one byte and a cut give another entry in its one encoding, or none", () => {
+    test("a corrupted or truncated entry is either rejected or canonical", () => {
       fc.assert(
         fc.property(histories(type, 8), seeds, (history, seed) => {
-          const entries = shuffled(Group.after(type, history).everHeld(), seed).slice(0, 2);
+          const entries = shuffled(Group.after(type, history).allEntries(), seed).slice(0, 2);
           for (const entry of entries) {
-            const wrong = [...mangled(entry)].filter((bytes) => !isNoneOrCanonical(type, bytes));
+            const wrong = [...allMutations(entry)].filter(
+              (bytes) => !isRejectedOrCanonical(type, bytes),
+            );
             expect(wrong.map(hex)).toEqual([]);
           }
         }),
-        { numRuns: RUNS_OF_MANY_BYTES },
+        { numRuns: MUTATION_RUNS },
       );
     });
 
-    test("random bytes are an entry in its one encoding, or none", () => {
+    test("random bytes are either rejected or a canonical entry", () => {
       const bytes = fc.uint8Array({ maxLength: 40 });
       fc.assert(
         fc.property(bytes, (entry) => {
-          expect(isNoneOrCanonical(type, entry)).toBe(true);
+          expect(isRejectedOrCanonical(type, entry)).toBe(true);
         }),
         { numRuns: runs(200, 1_000) },
       );
     });
 
-    test("a state that bad bytes reach stays one, and can be written to", () => {
+    test("a state remains valid and writable after joining corrupted entries", () => {
       fc.assert(
         fc.property(histories(type, 10), seeds, (history, seed) => {
           const group = Group.after(type, history);
@@ -186,11 +192,10 @@ export function holdsTheLaws<S extends Entries>(type: TypeUnderTest<S>): void {
           const mirror = new Mirror(state);
           const nowMs = seed % 2 === 0 ? LATE_MS : 1_000;
           const random = seededRandom(`${seed}`);
-          for (const entry of group.everHeld()) {
-            for (let i = 0; i < 10; i++)
-              mustJoinAsChecked(state, mangledOnce(entry, random), nowMs);
+          for (const entry of group.allEntries()) {
+            for (let i = 0; i < 10; i++) checkAndJoin(state, corruptByte(entry, random), nowMs);
           }
-          for (const operation of type.few) mustWriteOrRefuse(state, operation, nowMs);
+          for (const operation of type.sampleOperations) assertAtomicWrite(state, operation, nowMs);
           const encoded = encodeState(state);
           expect(mirror.encoded()).toEqual(encoded);
           const copy = type.make(OBSERVER);
@@ -200,49 +205,55 @@ export function holdsTheLaws<S extends Entries>(type: TypeUnderTest<S>): void {
       );
     });
 
-    test("every sequence of three operations on two replicas gives one state in every order", () => {
+    test("every sequence of up to three operations on two replicas converges in any join order", () => {
       let tried = 0;
-      for (const sequence of sequences(type.few)) {
-        mustAgreeInEveryOrder(type, sequence);
+      for (const sequence of sequences(type.sampleOperations)) {
+        assertOrderIndependent(type, sequence);
         tried += 1;
       }
-      const first = 2 * type.few.length;
-      const later = 4 * type.few.length;
+      const first = 2 * type.sampleOperations.length;
+      const later = 4 * type.sampleOperations.length;
       expect(tried).toBe(1 + first + first * later + first * later ** 2);
     });
 
-    if (type.make(OBSERVER).versions !== undefined) holdsTheLawsOfVersions(type);
+    if (type.make(OBSERVER).versions !== undefined) testVersionLaws(type);
   });
 }
 
-function mustJoinAsChecked(state: Entries, entry: Uint8Array, nowMs: number): string {
+function checkAndJoin(state: Entries, entry: Uint8Array, nowMs: number): string {
   const before = encodeState(state);
   const key = state.keyOf(entry);
   const checked = state.check(entry, nowMs);
-  mustEqual(encodeState(state), before, "check changed the state");
-  const lent = entry.slice();
-  const outcome = state.join(lent, nowMs);
-  lent.fill(0xff);
-  must(outcome === checked, `check said ${checked} and join ${outcome}: ${hex(entry)}`);
-  must(
+  assertBytesEqual(encodeState(state), before, "check changed the state");
+  const borrowed = entry.slice();
+  const outcome = state.join(borrowed, nowMs);
+  borrowed.fill(0xff);
+  assertTrue(
+    outcome === checked,
+    `check returned ${checked} but join returned ${outcome}: ${hex(entry)}`,
+  );
+  assertTrue(
     (outcome === "malformed") === (key === undefined),
-    `it was ${outcome}, but its key "${key}"`,
+    `join returned ${outcome} but keyOf returned "${key}"`,
   );
   const after = encodeState(state);
   if (outcome === "added") {
-    must(hex(after) !== hex(before), "something was added that is nowhere");
-    must(state.join(entry, nowMs) === "known", `it was added and is not known: ${hex(entry)}`);
+    assertTrue(hex(after) !== hex(before), "join returned added but the state did not change");
+    assertTrue(
+      state.join(entry, nowMs) === "known",
+      `an added entry was not known on a second join: ${hex(entry)}`,
+    );
   }
-  mustEqual(
+  assertBytesEqual(
     encodeState(state),
     outcome === "added" ? after : before,
-    `an entry that was ${outcome} changed the state`,
+    `the state changed unexpectedly after join returned ${outcome}`,
   );
   return outcome;
 }
 
-/** Every proper prefix, one byte too many, and every other value of every byte. */
-function* mangled(entry: Uint8Array): Generator<Uint8Array> {
+/** Yields every truncation, a one-byte extension, and every single-byte change of `entry`. */
+function* allMutations(entry: Uint8Array): Generator<Uint8Array> {
   for (let length = 0; length < entry.length; length++) yield entry.slice(0, length);
   yield Uint8Array.of(...entry, 0);
   for (let at = 0; at < entry.length; at++) {
@@ -254,25 +265,30 @@ function* mangled(entry: Uint8Array): Generator<Uint8Array> {
   }
 }
 
-/** Another value of one byte. */
-function mangledOnce(entry: Uint8Array, random: Random): Uint8Array {
+/** Returns a copy of `entry` with one random byte changed. */
+function corruptByte(entry: Uint8Array, random: Random): Uint8Array {
   const changed = entry.slice();
   changed[randomBelow(random, entry.length)]! ^= 1 + randomBelow(random, 255);
   return changed;
 }
 
-/** Whether `bytes` are malformed, or an entry that a state gives back as it came. */
-function isNoneOrCanonical<S extends Entries>(type: TypeUnderTest<S>, bytes: Uint8Array): boolean {
+/** Returns whether `bytes` is rejected as malformed or re-encodes identically. */
+function isRejectedOrCanonical<S extends Entries>(
+  type: TypeUnderTest<S>,
+  bytes: Uint8Array,
+): boolean {
   const state = type.make(OBSERVER);
   const outcome = state.join(bytes, END_MS);
   const key = state.keyOf(bytes);
   if (outcome === "malformed") return key === undefined && state.size === 0;
   if (outcome !== "added" || key === undefined || state.size !== 1) return false;
-  return equalBytes(state.entry(key) ?? NOTHING, bytes);
+  return equalBytes(state.entry(key) ?? EMPTY, bytes);
 }
 
-/** A write is done, or refused with a RangeError and then nothing has changed. */
-function mustWriteOrRefuse<S extends Entries>(
+/**
+ * Asserts that an operation either succeeds, or throws a RangeError and leaves the state unchanged.
+ */
+function assertAtomicWrite<S extends Entries>(
   state: S,
   operation: Operation<S>,
   nowMs: number,
@@ -282,58 +298,68 @@ function mustWriteOrRefuse<S extends Entries>(
     operation(state, nowMs);
   } catch (error) {
     if (!(error instanceof RangeError)) throw error;
-    mustEqual(encodeState(state), before, "a refused operation changed the state");
+    assertBytesEqual(encodeState(state), before, "a rejected operation changed the state");
   }
 }
 
-type Turn<S> = { readonly at: number; readonly operation: Operation<S>; readonly hears: boolean };
+type Step<S> = {
+  readonly at: number;
+  readonly operation: Operation<S>;
+  readonly syncFirst: boolean;
+};
 
-/** Up to three operations, each on either replica, after it has or has not heard all of the other. */
-function* sequences<S>(few: readonly Operation<S>[], length = 3): Generator<readonly Turn<S>[]> {
+/**
+ * Yields all sequences of up to `length` operations on two replicas, each optionally preceded by a
+ * sync.
+ */
+function* sequences<S>(
+  operations: readonly Operation<S>[],
+  length = 3,
+): Generator<readonly Step<S>[]> {
   if (length === 0) {
     yield [];
     return;
   }
-  for (const rest of sequences(few, length - 1)) {
+  for (const rest of sequences(operations, length - 1)) {
     yield rest;
     if (rest.length < length - 1) continue;
-    for (const operation of few) {
+    for (const operation of operations) {
       for (const at of [0, 1]) {
-        yield [...rest, { at, operation, hears: false }];
-        if (rest.length > 0) yield [...rest, { at, operation, hears: true }];
+        yield [...rest, { at, operation, syncFirst: false }];
+        if (rest.length > 0) yield [...rest, { at, operation, syncFirst: true }];
       }
     }
   }
 }
 
-function mustAgreeInEveryOrder<S extends Entries>(
+function assertOrderIndependent<S extends Entries>(
   type: TypeUnderTest<S>,
-  sequence: readonly Turn<S>[],
+  sequence: readonly Step<S>[],
 ): void {
   const nowMs = 1_000;
   const group = new Group(type, 2);
-  for (const { at, operation, hears } of sequence) {
-    if (hears) group.pass(1 - at, at, nowMs);
+  for (const { at, operation, syncFirst } of sequence) {
+    if (syncFirst) group.sync(1 - at, at, nowMs);
     group.operate(at, operation, nowMs);
   }
   const [a, b] = group.states.map(encodeState) as [Uint8Array, Uint8Array];
-  const all = joinedBytes(type, a, b);
-  mustEqual(joinedBytes(type, b, a), all, "not commutative");
-  for (const order of orders(group.everHeld())) {
+  const all = joinEncoded(type, a, b);
+  assertBytesEqual(joinEncoded(type, b, a), all, "join is not commutative");
+  for (const order of orders(group.allEntries())) {
     const state = type.make(OBSERVER);
     for (const entry of order) state.join(entry, nowMs);
-    mustEqual(encodeState(state), all, "the order decided");
+    assertBytesEqual(encodeState(state), all, "the state depends on the join order");
   }
-  group.pass(0, 1, nowMs);
-  group.pass(1, 0, nowMs);
-  for (const state of group.states) mustEqual(encodeState(state), all, "replicas differ");
+  group.sync(0, 1, nowMs);
+  group.sync(1, 0, nowMs);
+  for (const state of group.states) assertBytesEqual(encodeState(state), all, "replicas differ");
 }
 
-/** All orders of a few items; of more, each turned so that every item is the first once. */
+/** Returns all permutations of a short list, or the rotations and reversal of a longer one. */
 function orders<T>(items: readonly T[]): T[][] {
   if (items.length > PERMUTED_MAX) {
-    const turned = items.map((_, at) => [...items.slice(at), ...items.slice(0, at)]);
-    return [...turned, [...items].reverse()];
+    const rotations = items.map((_, at) => [...items.slice(at), ...items.slice(0, at)]);
+    return [...rotations, [...items].reverse()];
   }
   if (items.length < 2) return [[...items]];
   return items.flatMap((first, at) =>

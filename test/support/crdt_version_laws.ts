@@ -1,6 +1,6 @@
 /**
- * The laws of data types that number their updates: a version vector says what a replica lacks, and
- * what it lacks brings it level.
+ * Shared property tests for versioned CRDTs: a version vector identifies exactly the entries that a
+ * replica needs to catch up.
  *
  * @module
  */
@@ -11,26 +11,28 @@ import { type VersionVector, versionOf } from "../../robots/crdt/version_vector.
 import {
   Group,
   histories,
-  joinedBytes,
+  joinEncoded,
   LATE_MS,
-  must,
+  assertTrue,
   shuffled,
   type TypeUnderTest,
 } from "./crdt_histories.ts";
 
-/** Declares the tests of every law of `versions` for a type that has them. */
-export function holdsTheLawsOfVersions<S extends Entries>(type: TypeUnderTest<S>): void {
-  describe("of versions", () => {
-    test("newer gives what was not seen, ascending, each once", () => {
+/** Registers the version index tests for `type`. */
+export function testVersionLaws<S extends Entries>(type: TypeUnderTest<S>): void {
+  describe("version index", () => {
+    test("newer() yields each unseen entry once, in ascending order", () => {
       fc.assert(
-        fc.property(histories(type), fc.nat(3), (history, less) => {
+        fc.property(histories(type), fc.nat(3), (history, amount) => {
           const { states } = Group.after(type, history);
           for (const state of states) {
-            mustHaveSeenOrHold(state);
+            assertVersionsCovered(state);
             for (const other of states) {
               const seen = other.versions!.seen();
-              for (const theirs of [seen, lowered(seen, less)]) {
-                expect(ascending(state.versions!.newer(theirs))).toEqual(notIn(theirs, state));
+              for (const remote of [seen, lowerBy(seen, amount)]) {
+                expect(collectAscending(state.versions!.newer(remote))).toEqual(
+                  notIn(remote, state),
+                );
               }
             }
           }
@@ -38,13 +40,13 @@ export function holdsTheLawsOfVersions<S extends Entries>(type: TypeUnderTest<S>
       );
     });
 
-    test("replicas that give each other what is newer are the same", () => {
+    test("replicas converge by exchanging the entries from newer()", () => {
       fc.assert(
         fc.property(histories(type), fc.integer(), (history, seed) => {
           const { states } = Group.after(type, history);
-          const all = joinedBytes(type, ...states.map(encodeState));
+          const all = joinEncoded(type, ...states.map(encodeState));
           const pairs = states.flatMap((a) => states.map((b) => [a, b] as const));
-          // Twice: what one has heard in the first round reaches all in the second.
+          // Two rounds, so that entries received in the first reach every replica in the second.
           for (const [a, b] of [...shuffled(pairs, seed), ...shuffled(pairs, seed + 1)]) {
             pull(a, b);
             pull(b, a);
@@ -67,19 +69,25 @@ function newer(from: Entries, to: Entries): Iterable<Versioned> {
 function pull(to: Entries, from: Entries): void {
   for (const { key } of newer(from, to)) {
     const outcome = to.join(from.entry(key)!, LATE_MS);
-    must(outcome === "added" || outcome === "known", `what is newer was ${outcome}`);
+    assertTrue(
+      outcome === "added" || outcome === "known",
+      `an entry from newer() was rejected as ${outcome}`,
+    );
   }
   to.versions!.adopt(from.versions!.seen());
 }
 
-/** Versions are seen without a gap, or held beyond one; every entry has one. */
-function mustHaveSeenOrHold(state: Entries): void {
+/** Asserts that every entry has a version, either in the seen prefix or in a run beyond a gap. */
+function assertVersionsCovered(state: Entries): void {
   const seen = state.versions!.seen();
   const runs = state.versions!.beyond();
   const last = new Map<string, number>();
   for (const { origin, from, to } of runs) {
     const before = last.get(origin) ?? versionOf(seen, origin);
-    must(from > before + 1 && to >= from, `no gap before ${from} to ${to} of ${origin}`);
+    assertTrue(
+      from > before + 1 && to >= from,
+      `expected a gap before versions ${from} to ${to} of ${origin}`,
+    );
     last.set(origin, to);
   }
   const keys: string[] = [];
@@ -88,23 +96,26 @@ function mustHaveSeenOrHold(state: Entries): void {
     const held = runs.some(
       (run) => run.origin === origin && run.from <= version && version <= run.to,
     );
-    must(version <= versionOf(seen, origin) || held, `${version} of ${origin} was not seen`);
+    assertTrue(
+      version <= versionOf(seen, origin) || held,
+      `version ${version} of ${origin} is in neither seen() nor beyond()`,
+    );
   }
-  must(
+  assertTrue(
     JSON.stringify([...state.keys()]) === JSON.stringify(keys.sort()),
-    "not every entry is newer than nothing",
+    "newer() with an empty vector must yield every entry",
   );
 }
 
-/** What `state` holds above `theirs`, when it is asked for all. */
-function notIn(theirs: VersionVector, state: Entries): Versioned[] {
+/** Reference implementation of `newer` that filters the full list of entries. */
+function notIn(remote: VersionVector, state: Entries): Versioned[] {
   return [...state.versions!.newer(new Map())]
-    .filter(({ origin, version }) => version > versionOf(theirs, origin))
+    .filter(({ origin, version }) => version > versionOf(remote, origin))
     .map(({ origin, version, key }) => ({ origin, version, key }));
 }
 
-/** The same entries, of which each must come behind the one before it. */
-function ascending(entries: Iterable<Versioned>): Versioned[] {
+/** Collects `entries` and asserts that they are strictly ascending. */
+function collectAscending(entries: Iterable<Versioned>): Versioned[] {
   const list = [...entries].map(({ origin, version, key }) => ({ origin, version, key }));
   for (const [at, { origin, version }] of list.entries()) {
     const before = list[at - 1];
@@ -112,11 +123,11 @@ function ascending(entries: Iterable<Versioned>): Versioned[] {
       before === undefined ||
       before.origin < origin ||
       (before.origin === origin && before.version < version);
-    must(ascends, `${version} of ${origin} is out of order`);
+    assertTrue(ascends, `version ${version} of ${origin} is out of order`);
   }
   return list;
 }
 
-function lowered(vector: VersionVector, less: number): VersionVector {
-  return new Map([...vector].map(([origin, version]) => [origin, Math.max(0, version - less)]));
+function lowerBy(vector: VersionVector, amount: number): VersionVector {
+  return new Map([...vector].map(([origin, version]) => [origin, Math.max(0, version - amount)]));
 }

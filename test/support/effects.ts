@@ -1,5 +1,5 @@
 /**
- * What a robot wants done, written down: so that a test can look at it afterwards.
+ * Records a robot's effects for assertions.
  *
  * @module
  */
@@ -8,13 +8,16 @@ import { emptyDraft, type Message } from "../../robots/engine/message.ts";
 import type { Random } from "../../robots/engine/random.ts";
 import type { Effects, Robot, RobotEvent } from "../../robots/engine/robot.ts";
 
-/** One call of a robot's effects. */
+/** A recorded call to `Effects`. */
 export type Effect<Summary, Update> =
   | { readonly kind: "send"; readonly to: RobotId; readonly message: Message<Summary, Update> }
   | { readonly kind: "event"; readonly event: RobotEvent }
   | { readonly kind: "done" };
 
-/** The effects of `act`, in order. Messages are copies: the next one is written over the last. */
+/**
+ * Runs `act` and returns its effects in order. Messages are copied because the robot reuses its
+ * draft.
+ */
 export function effectsOf<Summary, Update>(
   act: (effects: Effects<Summary, Update>) => void,
 ): Effect<Summary, Update>[] {
@@ -30,8 +33,8 @@ export function effectsOf<Summary, Update>(
   return recorded;
 }
 
-/** The effects of one tick. */
-export function ticked<Summary, Update>(
+/** Ticks the robot once and returns its effects. */
+export function runTick<Summary, Update>(
   robot: Robot<Summary, Update>,
   nowMs: number,
   random: Random,
@@ -39,8 +42,8 @@ export function ticked<Summary, Update>(
   return effectsOf((effects) => robot.tick(nowMs, random, effects));
 }
 
-/** The effects of the arrival of `message`. */
-export function received<Summary, Update>(
+/** Delivers `message` to the robot and returns its effects. */
+export function runReceive<Summary, Update>(
   robot: Robot<Summary, Update>,
   message: Message<Summary, Update>,
   nowMs: number,
@@ -48,19 +51,19 @@ export function received<Summary, Update>(
   return effectsOf((effects) => robot.receive(message, nowMs, effects));
 }
 
-/** The messages among `effects`. */
+/** Returns the sent messages. */
 export function sends<Summary, Update>(
   effects: readonly Effect<Summary, Update>[],
 ): Message<Summary, Update>[] {
   return effects.flatMap((effect) => (effect.kind === "send" ? [effect.message] : []));
 }
 
-/** To whom the messages among `effects` go. */
+/** Returns the recipients of the sent messages. */
 export function receivers<Summary, Update>(effects: readonly Effect<Summary, Update>[]): RobotId[] {
   return effects.flatMap((effect) => (effect.kind === "send" ? [effect.to] : []));
 }
 
-/** What happened, in one word an effect: `send`, `done` or the kind of event. */
+/** Summarizes each effect as `send`, `done` or the event kind. */
 export function kinds<Summary, Update>(effects: readonly Effect<Summary, Update>[]): string[] {
   return effects.map((effect) => (effect.kind === "event" ? effect.event.kind : effect.kind));
 }

@@ -1,25 +1,25 @@
 /**
- * Waiting by condition, never by luck.
+ * Polling helper for tests, used instead of fixed sleeps.
  *
  * @module
  */
 
-/** Only what never comes takes so long, on any machine and whatever else it does. */
+/** Default timeout, long enough for a slow or heavily loaded machine. */
 const DEADLINE_MS = 300_000;
 
 /**
- * What takes less was not waiting for something that does not come. How quick a thing is depends on the
- * machine and is for the bench.
+ * Generous upper bound for asserting that an operation did not hang. Speed depends on the machine
+ * and is left to the benchmarks.
  */
 export const BOUNDED_MS = 60_000;
 
-/** Pause between two looks: short beside any deadline, long enough to let others run. */
-const LOOK_EVERY_MS = 2;
+/** Short relative to any deadline, but long enough to let other tasks run. */
+const POLL_INTERVAL_MS = 2;
 
 /**
- * Waits until `check` holds.
+ * Polls until `check` returns true.
  *
- * @throws Error when it never does, showing the condition.
+ * @throws Error on timeout, with the source of `check` in the message.
  */
 export async function eventually(
   check: () => boolean | Promise<boolean>,
@@ -28,10 +28,10 @@ export async function eventually(
   const endMs = performance.now() + deadlineMs;
   while (!(await check())) {
     if (performance.now() > endMs) {
-      throw new Error(`not within ${deadlineMs} ms: ${check.toString()}`);
+      throw new Error(`condition not met within ${deadlineMs} ms: ${check.toString()}`);
     }
     await new Promise((resolve) => {
-      setTimeout(resolve, LOOK_EVERY_MS);
+      setTimeout(resolve, POLL_INTERVAL_MS);
     });
   }
 }

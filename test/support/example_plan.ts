@@ -13,7 +13,7 @@ import {
 /** The robots of the plan, in order. */
 export const EXAMPLE_ROBOTS: readonly string[] = ["r1", "r2", "r3", "r4", "r5"];
 
-/** A fresh plan of the examples that the definitions give. */
+/** Builds a new plan from the example in each rule definition. */
 export function examplePlan(): FaultPlan {
   const rules = RULE_KINDS.map((kind) => ({ kind, ...RULE_DEFINITIONS[kind].example }) as Rule);
   return { seed: "example", rules };

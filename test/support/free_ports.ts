@@ -1,5 +1,5 @@
 /**
- * Ports for programs that are told which to take.
+ * Finds free ports for programs that need an explicit port number.
  *
  * @module
  */
@@ -8,10 +8,10 @@ import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { createServer } from "node:net";
 
-/** Below those that systems hand out: no other test gets one by chance. */
+/** Below the ephemeral port range, so the OS never assigns these ports to another test. */
 const [FIRST, END] = [10_000, 32_000];
 
-/** Ports of this machine that nobody uses, neither for TCP nor for UDP. */
+/** Returns `count` loopback ports that are free for both TCP and UDP. */
 export async function freePorts(count: number): Promise<readonly number[]> {
   const ports = new Set<number>();
   while (ports.size < count) {

@@ -1,6 +1,5 @@
 /**
- * The smallest replica: a set of numbers that only grows. For tests of the engine, which must not
- * know what it gossips about.
+ * Minimal `Replica` for payload-independent engine tests: a grow-only set of numbers.
  *
  * @module
  */
@@ -10,7 +9,7 @@ export class GSet implements Replica<ReadonlySet<number>, readonly number[]> {
   readonly items: Set<number>;
   readonly #total: number | undefined;
 
-  /** @param total How many items make the whole, if there is one. */
+  /** @param total Number of items in the complete set, if known. */
   constructor(items: Iterable<number>, total?: number) {
     this.items = new Set(items);
     this.#total = total;
@@ -20,13 +19,13 @@ export class GSet implements Replica<ReadonlySet<number>, readonly number[]> {
     return new Set(this.items);
   }
 
-  missing(theirs: ReadonlySet<number>): readonly number[] | undefined {
-    const missing = [...this.items].filter((item) => !theirs.has(item)).sort((a, b) => a - b);
+  missing(remote: ReadonlySet<number>): readonly number[] | undefined {
+    const missing = [...this.items].filter((item) => !remote.has(item)).sort((a, b) => a - b);
     return missing.length > 0 ? missing : undefined;
   }
 
-  lacks(theirs: ReadonlySet<number>): boolean {
-    return [...theirs].some((item) => !this.items.has(item));
+  lacks(remote: ReadonlySet<number>): boolean {
+    return [...remote].some((item) => !this.items.has(item));
   }
 
   merge(update: readonly number[]): MergeOutcome {

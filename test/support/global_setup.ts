@@ -1,6 +1,6 @@
 /**
- * One private Redis for all test files. Never one that somebody runs on this machine or names in
- * the environment: tests write to it and break it.
+ * Starts a private Redis server shared by the test files. Existing servers are never used, because
+ * the tests are destructive.
  *
  * @module
  */
@@ -11,12 +11,12 @@ import { findRedis } from "../../coordinator/run/redis_server/find.ts";
 
 declare module "vitest" {
   interface ProvidedContext {
-    /** The URL of the Redis that all tests share. */
+    /** URL of the shared Redis server. */
     redisUrl: string;
   }
 }
 
-/** Starts it; what it returns stops it. */
+/** Starts the server and returns the teardown function. */
 export default async function setup(project: TestProject): Promise<() => Promise<void>> {
   const redis = await findRedis({
     env: {

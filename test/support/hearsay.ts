@@ -1,5 +1,5 @@
 /**
- * The command line as a person uses it: real processes, through bin/hearsay.mjs.
+ * Runs the CLI as a child process through bin/hearsay.mjs.
  *
  * @module
  */
@@ -16,22 +16,22 @@ import { redisUrl } from "./redis.ts";
 
 const SHIM = join(import.meta.dirname, "../../bin/hearsay.mjs");
 
-/** A run that is well ends long before; on a busy machine it may take its time. */
-const PATIENT = { HEARSAY_TIMEOUT_MS: "500000" };
+/** A long run timeout, so that tests do not fail on a busy machine. */
+const LONG_TIMEOUT = { HEARSAY_TIMEOUT_MS: "500000" };
 
-/** A command that is over. */
+/** The exit code and output of a finished command. */
 export interface Finished {
   readonly code: number | null;
   readonly stdout: string;
   readonly stderr: string;
 }
 
-/** A command that is on its way. */
+/** A handle to a running command. */
 export interface Running {
   readonly process: ChildProcess;
   readonly pid: number;
   readonly finished: Promise<Finished>;
-  /** What it has printed so far. */
+  /** Returns the output so far. */
   readonly stdout: () => string;
   readonly stderr: () => string;
 }
@@ -39,16 +39,16 @@ export interface Running {
 export interface HearsayOptions {
   readonly env?: Record<string, string>;
   readonly cwd?: string;
-  /** Whether it reads what is written to `process.stdin`. @default false */
+  /** Whether to open a pipe to the command's stdin. @default false */
   readonly hasInput?: boolean;
 }
 
-/** Starts `hearsay ARGS`; killed at the end of the test if it still runs. */
+/** Starts `hearsay ARGS`. The process is killed when the test finishes. */
 export function startHearsay(args: readonly string[], options: HearsayOptions = {}): Running {
   const { env = {}, cwd = process.cwd(), hasInput = false } = options;
   const child = spawn(process.execPath, [SHIM, ...args], {
     cwd,
-    env: { ...cleanEnvironment(), ...PATIENT, HEARSAY_REDIS_PRIVATE: "1", ...env },
+    env: { ...cleanEnvironment(), ...LONG_TIMEOUT, HEARSAY_REDIS_PRIVATE: "1", ...env },
     stdio: [hasInput ? "pipe" : "ignore", "pipe", "pipe"],
   });
   let stdout = "";
@@ -68,18 +68,18 @@ export function startHearsay(args: readonly string[], options: HearsayOptions = 
   };
 }
 
-/** The environment of a machine whose clock is wrong by `byMs`. */
+/** Returns environment variables that skew a process's wall clock by `byMs`. */
 export function skewedClock(byMs: number): Record<string, string> {
   const module = pathToFileURL(join(import.meta.dirname, "skewed_clock.mjs")).href;
   return { NODE_OPTIONS: `--import ${module}`, HEARSAY_TEST_SKEW_MS: String(byMs) };
 }
 
-/** Runs `hearsay ARGS` to its end. */
+/** Runs `hearsay ARGS` to completion. */
 export function hearsay(args: readonly string[], options?: HearsayOptions): Promise<Finished> {
   return startHearsay(args, options).finished;
 }
 
-/** The one JSON object on stdout. */
+/** Parses the result that `--json` printed on stdout. */
 export function resultOf({ stdout, stderr, code }: Finished): RunResult {
   try {
     return JSON.parse(stdout) as RunResult;
@@ -88,19 +88,19 @@ export function resultOf({ stdout, stderr, code }: Finished): RunResult {
   }
 }
 
-/** A folder that is removed at the end of the test. */
+/** Creates a directory that is removed when the test finishes. */
 export function tempDirectory(): string {
   const directory = mkdtempSync(join(tmpdir(), "hearsay-test-"));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
   return directory;
 }
 
-/** Arguments that put a run on the shared Redis and its results into `folder`. */
+/** Returns arguments for a run that uses the shared Redis and writes its results to `directory`. */
 export function onSharedRedis(run: string, directory: string): string[] {
   return ["--run", run, "--dir", directory, "--redis", redisUrl];
 }
 
-/** Robot processes of `run` on this machine, by their settings in /proc; Linux only. */
+/** Finds the PIDs of a run's robots by searching process environments in /proc. Linux only. */
 export async function robotProcessesOf(run: string): Promise<number[]> {
   const pids = (await readdir("/proc")).filter((name) => /^\d+$/.test(name)).map(Number);
   const found = await Promise.all(
@@ -112,13 +112,13 @@ export async function robotProcessesOf(run: string): Promise<number[]> {
   return pids.filter((_, i) => found[i]);
 }
 
-/** Whether a process with this id runs (a zombie does not). */
+/** Checks whether a process exists and is not a zombie. */
 export async function isAlive(pid: number): Promise<boolean> {
   const stat = await readFile(`/proc/${pid}/stat`, "utf8").catch(() => undefined);
   return stat !== undefined && !/\) Z /.test(stat);
 }
 
-/** This process's environment without what it says about hearsay and colours. */
+/** Returns the current environment without variables that affect hearsay or colored output. */
 function cleanEnvironment(): NodeJS.ProcessEnv {
   const kept = Object.entries(process.env).filter(
     ([name]) =>

@@ -1,24 +1,23 @@
 /**
- * The smallest type whose entries replace each other and go away again: the highest number of each
- * key.
+ * Minimal CRDT whose entries can be superseded and removed: the maximum number per key.
  *
  * @module
  */
 import type { ByteReader, ByteWriter } from "../../robots/crdt/bytes.ts";
-import { EntryMap, type Joined } from "../../robots/crdt/entry_map.ts";
+import { EntryMap, type JoinResult } from "../../robots/crdt/entry_map.ts";
 
 export class Highest extends EntryMap<number> {
   raise(key: string, value = 0): void {
     this.put(key, value);
   }
 
-  /** Forgets a key, as a type does that collects tombstones. */
+  /** Removes a key, simulating tombstone collection. */
   forget(key: string): void {
     this.drop(key);
   }
 
-  protected override joinValues(mine: number | undefined, theirs: number): Joined<number> {
-    return { value: mine === undefined || theirs > mine ? theirs : mine };
+  protected override joinValues(local: number | undefined, remote: number): JoinResult<number> {
+    return { value: local === undefined || remote > local ? remote : local };
   }
 
   protected override writeValue(writer: ByteWriter, value: number): void {

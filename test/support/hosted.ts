@@ -1,5 +1,5 @@
 /**
- * Hostile nodes in a host of their own, what the host hears of them, and what is left of them.
+ * Runs a misbehaving node in a process host, records its events and detects leaked processes.
  *
  * @module
  */
@@ -15,23 +15,23 @@ import type { Message } from "../../robots/node/message.ts";
 
 export const HOSTILE = join(import.meta.dirname, "../workbench/hostile");
 
-/** In the environment of all processes that a test file starts, and that those start. */
-const FAMILY = `HEARSAY_TEST_FAMILY=${randomUUID()}`;
-process.env["HEARSAY_TEST_FAMILY"] = FAMILY.split("=")[1];
+/** Environment marker inherited by all descendants of the current test file. */
+const MARKER = `HEARSAY_TEST_FAMILY=${randomUUID()}`;
+process.env["HEARSAY_TEST_FAMILY"] = MARKER.split("=")[1];
 
-/** Those of the family that live: command lines. */
+/** Returns the command lines of running processes that have the marker. */
 export function orphans(): string[] {
   return (
     readdirSync("/proc")
       .filter((name) => /^\d+$/.test(name) && Number(name) !== process.pid)
-      .filter((name) => of(name, "environ").includes(FAMILY))
-      .map((name) => of(name, "cmdline").replaceAll("\0", " "))
-      // It ended between the two looks.
+      .filter((name) => readProcFile(name, "environ").includes(MARKER))
+      .map((name) => readProcFile(name, "cmdline").replaceAll("\0", " "))
+      // An empty command line means that the process exited between the two reads.
       .filter((command) => command !== "")
   );
 }
 
-function of(id: string, file: string): string {
+function readProcFile(id: string, file: string): string {
   try {
     return readFileSync(`/proc/${id}/${file}`, "latin1");
   } catch {
@@ -39,14 +39,14 @@ function of(id: string, file: string): string {
   }
 }
 
-export class Hosted {
+export class HostedNode {
   readonly host: NodeHost;
   readonly messages: Message[] = [];
   readonly lines: (string | undefined)[] = [];
   readonly writers: (string | undefined)[] = [];
   readonly bad: BadOutput[] = [];
   readonly crashes: Crash[] = [];
-  /** What the clock says of it. */
+  /** Pending timer count reported by the fake clock, which controls backpressure. */
   readonly load = { waiting: 0 };
   #sent = 0;
 
@@ -67,17 +67,17 @@ export class Hosted {
         this.messages.push(message);
         this.lines.push(line);
         this.writers.push(writer);
-        return message.dest === "nobody" ? "nobody is there" : undefined;
+        return message.dest === "unknown" ? "unknown receiver" : undefined;
       },
       crashed: (crash) => void this.crashes.push(crash),
       badOutput: (bad) => void this.bad.push(bad),
       clockMs: () => 0,
     });
     this.host.start("n0");
-    this.tell("init", { node_id: "n0", node_ids: ["n0"] });
+    this.send("init", { node_id: "n0", node_ids: ["n0"] });
   }
 
-  tell(type: string, fields: object = {}): void {
+  send(type: string, fields: object = {}): void {
     const id = this.#sent++;
     this.host.deliver("n0", { id, src: "c0", dest: "n0", body: { ...fields, type, msg_id: id } });
   }

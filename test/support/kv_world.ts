@@ -1,24 +1,24 @@
 /**
- * Replicas of kv_map in a world that loses, doubles, delays and reorders what they send, with clocks that
- * differ, collections at any time, and perhaps one that is away for long. Somebody who sees everything
- * watches that nothing comes back.
+ * Simulates KvMap replicas with message loss, duplication, delay and reordering, clock skew,
+ * garbage collection at random times, and an optional long partition of one replica. A global
+ * oracle checks that deleted values never reappear.
  *
  * @module
  */
 import { ByteWriter } from "../../robots/crdt/bytes.ts";
-import { compareStamps, type Stamp } from "../../robots/crdt/hybrid_logical_clock.ts";
+import { compareStamps, type HlcTimestamp } from "../../robots/crdt/hybrid_logical_clock.ts";
 import { KvMap } from "../../robots/crdt/kv_map.ts";
 import { RESURRECTED_COLLECTIONS } from "../../robots/crdt/tombstone_collector.ts";
 import type { VersionVector } from "../../robots/crdt/version_vector.ts";
 import { type Random, randomBelow, seededRandom, shuffle } from "../../robots/engine/random.ts";
-import { must } from "./crdt_histories.ts";
+import { assertTrue } from "./crdt_histories.ts";
 
-/** One write, as whoever sees everything knows it. */
+/** The oracle's record of a write. */
 export interface Write {
   readonly key: string;
-  readonly stamp: Stamp;
+  readonly stamp: HlcTimestamp;
   readonly isDelete: boolean;
-  /** The writes to the key that its writer had heard of, and whoever wrote these, and so on. */
+  /** All writes to the key that causally precede this one. */
   readonly past: ReadonlySet<Write>;
 }
 
@@ -27,13 +27,13 @@ const NAMES = ["a", "b", "c", "d", "e"] as const;
 const STEPS = 240;
 const DAY_MS = 86_400_000;
 
-/** At the end nothing is ahead. */
+/** A time at which no entry is rejected as `ahead`. */
 const END_MS = 10_000_000;
 
-/** Rounds in which everybody hears everybody: far more than are needed. */
+/** Generous limit on the all-to-all sync rounds needed for convergence. */
 const ROUNDS_MAX = 20;
 
-/** A write to "x" as somebody might make it who keeps to no rule. */
+/** Encodes a write to "x" without validation. */
 export function forgedWrite(
   wallMs: number,
   node: string,
@@ -48,7 +48,9 @@ export function forgedWrite(
   return writer.number(1).bytes(Uint8Array.of(value)).finish();
 }
 
-/** Sends all of `from` to `to`, who then knows that it was all. */
+/**
+ * Joins all entries of `from` into `to` and adopts its versions. Returns whether any entry was new.
+ */
 export function pull(
   to: KvMap,
   from: KvMap,
@@ -61,171 +63,186 @@ export function pull(
   return outcomes.has("added");
 }
 
-/** What each has seen, by node. */
+/** Returns each map's version vector, by node name. */
 export function seenBy(...all: KvMap[]): Map<string, VersionVector> {
   return new Map(all.map((map) => [map.node, map.versions.seen()]));
 }
 
 export class KvWorld {
   readonly all: readonly KvMap[];
-  /** The one that is away for a while, if there is one. */
-  readonly away: KvMap | undefined;
+  /** The replica that is temporarily partitioned, if any. */
+  readonly isolated: KvMap | undefined;
   readonly writes = new Map<string, Write>();
   readonly #random: Random;
-  /** Whether the one who is away takes all others for dead and forgets without them. */
-  readonly #awayCollects: boolean;
-  readonly #heard = new Map<KvMap, Map<string, Set<Write>>>();
+  /**
+   * Whether the partitioned replica treats the others as dead and collects tombstones on its own.
+   */
+  readonly #isolatedCollects: boolean;
+  readonly #observed = new Map<KvMap, Map<string, Set<Write>>>();
   readonly #skewsMs = new Map<KvMap, number>();
-  /** All entries that were ever sent: any may come again at any time. */
+  /** Every entry ever sent. Any of them may be redelivered at any time. */
   readonly #sent: Uint8Array[] = [];
-  /** What each was last told that another had seen. */
+  /** For each replica, the last version vector reported by each peer. */
   readonly #reports = new Map<KvMap, Map<KvMap, VersionVector>>();
-  #isAway = false;
+  #isPartitioned = false;
   #step = 0;
-  /** Tombstones forgotten. */
-  forgotten = 0;
+  /** Number of tombstones collected. */
+  collected = 0;
 
   constructor(seed: number) {
     this.#random = seededRandom(`${seed}`);
     const count = 3 + randomBelow(this.#random, 3);
     this.all = NAMES.slice(0, count).map((name) => new KvMap(name));
-    this.away = this.#random() < 0.6 ? this.all.at(-1) : undefined;
-    this.#awayCollects = this.#random() < 0.5;
+    this.isolated = this.#random() < 0.6 ? this.all.at(-1) : undefined;
+    this.#isolatedCollects = this.#random() < 0.5;
     for (const map of this.all) {
-      this.#heard.set(map, new Map(KEYS.map((key) => [key, new Set()])));
+      this.#observed.set(map, new Map(KEYS.map((key) => [key, new Set()])));
       this.#skewsMs.set(map, randomBelow(this.#random, 100_000));
       this.#reports.set(map, new Map());
     }
   }
 
-  /** Everything happens, and at last everybody hears everybody. */
+  /** Runs the random steps, then syncs all replicas until they converge. */
   run(): void {
     for (this.#step = 0; this.#step < STEPS; this.#step++) {
       const third = Math.floor((3 * this.#step) / STEPS);
-      if (this.away !== undefined && this.#isAway !== (third === 1)) this.#comeOrGo(third === 1);
-      this.#turn();
+      if (this.isolated !== undefined && this.#isPartitioned !== (third === 1))
+        this.#setPartitioned(third === 1);
+      this.#runStep();
     }
-    if (this.#isAway) this.#comeOrGo(false);
+    if (this.#isPartitioned) this.#setPartitioned(false);
     let rounds = 0;
-    while (this.#hearAll()) must(++rounds < ROUNDS_MAX, "they never agree");
+    while (this.#syncAll()) assertTrue(++rounds < ROUNDS_MAX, "replicas did not converge");
   }
 
-  /** Everybody forgets all he can. */
-  forget(): void {
+  /** Collects every eligible tombstone on all replicas. */
+  collectAll(): void {
     for (let i = 0; i <= RESURRECTED_COLLECTIONS; i++) {
       const seen = seenBy(...this.all);
-      for (const map of this.all) this.forgotten += map.collect(seen);
+      for (const map of this.all) this.collected += map.collect(seen);
     }
   }
 
-  /** The latest of all writes to `key`. */
+  /** Returns the latest write to `key` on any replica. */
   latest(key: string): Write | undefined {
     return latestOf([...this.writes.values()].filter((write) => write.key === key));
   }
 
-  /** The write whose value `map` has at `key`. */
-  alive(map: KvMap, key: string): Write | undefined {
+  /** Returns the write that produced the current value of `map` at `key`. */
+  currentWrite(map: KvMap, key: string): Write | undefined {
     return map.has(key) ? this.writes.get(nameOf(map.history(key)!.stamp)) : undefined;
   }
 
-  #turn(): void {
-    const map = this.#one(this.all);
-    const living = this.#livingFor(map);
-    const other = this.#one(living);
-    const chance = this.#random();
-    if (chance < 0.15) this.#write(map);
-    else if (chance < 0.3) this.#hearSome(map, other);
-    else if (chance < 0.5) this.#hearOld(map);
-    else if (chance < 0.7) this.#pull(map, other, this.#now(map));
-    else if (chance < 0.8) this.#reports.get(map)!.set(other, other.versions.seen());
+  #runStep(): void {
+    const map = this.#pick(this.all);
+    const live = this.#liveFor(map);
+    const other = this.#pick(live);
+    const roll = this.#random();
+    if (roll < 0.15) this.#write(map);
+    else if (roll < 0.3) this.#deliverSome(map, other);
+    else if (roll < 0.5) this.#deliverOld(map);
+    else if (roll < 0.7) this.#pull(map, other, this.#now(map));
+    else if (roll < 0.8) this.#reports.get(map)!.set(other, other.versions.seen());
     else {
-      // Often all that is known of others is quite new.
+      // Usually refresh the peers' reports first, but sometimes collect with stale ones.
       const reports = this.#reports.get(map)!;
-      if (chance < 0.95) for (const one of living) reports.set(one, one.versions.seen());
-      if (this.#isAway && map === this.away && !this.#awayCollects) return;
+      if (roll < 0.95) for (const peer of live) reports.set(peer, peer.versions.seen());
+      if (this.#isPartitioned && map === this.isolated && !this.#isolatedCollects) return;
       const none: VersionVector = new Map();
-      const seen = living.map((one) => [one.node, reports.get(one) ?? none] as const);
-      this.forgotten += map.collect(new Map(seen));
+      const seen = live.map((peer) => [peer.node, reports.get(peer) ?? none] as const);
+      this.collected += map.collect(new Map(seen));
     }
   }
 
   #write(map: KvMap): void {
-    const key = this.#one(KEYS);
+    const key = this.#pick(KEYS);
     const isDelete = this.#random() < 0.5;
     const value = Uint8Array.of(this.#step);
     const nowMs = this.#now(map);
     const stamp = isDelete ? map.delete(key, nowMs) : map.set(key, value, nowMs);
     if (stamp === undefined) return;
-    const heard = this.#heard.get(map)!.get(key)!;
-    const write = { key, stamp, isDelete, past: new Set(heard) };
-    heard.add(write);
+    const observed = this.#observed.get(map)!.get(key)!;
+    const write = { key, stamp, isDelete, past: new Set(observed) };
+    observed.add(write);
     this.writes.set(nameOf(stamp), write);
     this.#sent.push(map.entry(key)!);
   }
 
-  /** Some entries arrive, in any order, some of them twice. */
-  #hearSome(to: KvMap, from: KvMap): void {
+  /** Delivers a random subset of entries with reordering and duplication. */
+  #deliverSome(to: KvMap, from: KvMap): void {
     const keys = shuffle([...from.keys(), ...from.keys()], this.#random);
     for (const key of keys.slice(0, randomBelow(this.#random, keys.length + 1))) {
-      this.#hear(to, from.entry(key)!, this.#now(to));
+      this.#deliver(to, from.entry(key)!, this.#now(to));
     }
   }
 
-  /** Something arrives late, or once more. */
-  #hearOld(to: KvMap): void {
-    const isReached = !(this.#isAway && to === this.away);
-    if (isReached && this.#sent.length > 0) this.#hear(to, this.#one(this.#sent), this.#now(to));
+  /** Delivers a delayed or duplicate entry. */
+  #deliverOld(to: KvMap): void {
+    const isReachable = !(this.#isPartitioned && to === this.isolated);
+    if (isReachable && this.#sent.length > 0)
+      this.#deliver(to, this.#pick(this.#sent), this.#now(to));
   }
 
   #pull(to: KvMap, from: KvMap, nowMs: number): boolean {
-    return pull(to, from, (entry) => this.#hear(to, entry, nowMs));
+    return pull(to, from, (entry) => this.#deliver(to, entry, nowMs));
   }
 
-  #hear(to: KvMap, entry: Uint8Array, nowMs: number): string {
+  #deliver(to: KvMap, entry: Uint8Array, nowMs: number): string {
     const outcome = to.join(entry, nowMs);
     if (outcome === "ahead") return outcome;
-    must(outcome === "added" || outcome === "known", `an honest entry was ${outcome}`);
+    assertTrue(
+      outcome === "added" || outcome === "known",
+      `a valid entry was rejected as ${outcome}`,
+    );
     const reader = new KvMap("reader");
     reader.join(entry, END_MS);
     const [key] = [...reader.keys()] as [string];
     const write = this.writes.get(nameOf(reader.history(key)!.stamp))!;
-    const heard = this.#heard.get(to)!.get(key)!;
-    for (const past of write.past) heard.add(past);
-    heard.add(write);
-    this.#mustNotBeBack(to, key, heard);
+    const observed = this.#observed.get(to)!.get(key)!;
+    for (const past of write.past) observed.add(past);
+    observed.add(write);
+    this.#assertNotResurrected(to, key, observed);
     return outcome;
   }
 
-  /** Nobody has a value of which he has heard, from whomever, that it was deleted. */
-  #mustNotBeBack(map: KvMap, key: string, heard: ReadonlySet<Write>): void {
-    const alive = this.alive(map, key);
-    const latest = latestOf(heard);
-    if (alive === undefined || alive === latest) return;
-    const isNever = this.away === undefined || alive.stamp.node !== this.away.node;
-    must(!isNever || this.#awayCollects, `what had lost is back at ${map.node}: ${key}`);
-    for (const write of heard) {
-      must(!write.isDelete || !write.past.has(alive), `a deleted value is back at ${map.node}`);
+  /** Asserts that `map` does not store a value that it has observed being superseded or deleted. */
+  #assertNotResurrected(map: KvMap, key: string, observed: ReadonlySet<Write>): void {
+    const current = this.currentWrite(map, key);
+    const latest = latestOf(observed);
+    if (current === undefined || current === latest) return;
+    const writerWasConnected =
+      this.isolated === undefined || current.stamp.node !== this.isolated.node;
+    assertTrue(
+      !writerWasConnected || this.#isolatedCollects,
+      `a superseded value reappeared on ${map.node}: ${key}`,
+    );
+    for (const write of observed) {
+      assertTrue(
+        !write.isDelete || !write.past.has(current),
+        `a deleted value reappeared on ${map.node}`,
+      );
     }
   }
 
-  /** Whom `map` takes for living, itself included. */
-  #livingFor(map: KvMap): KvMap[] {
-    if (!this.#isAway) return [...this.all];
-    return this.all.filter((other) => (other === this.away) === (map === this.away));
+  /** Returns the replicas that `map` considers alive, including itself. */
+  #liveFor(map: KvMap): KvMap[] {
+    if (!this.#isPartitioned) return [...this.all];
+    return this.all.filter((other) => (other === this.isolated) === (map === this.isolated));
   }
 
-  #comeOrGo(isAway: boolean): void {
-    this.#isAway = isAway;
-    // What was heard of the dead is forgotten with them.
+  #setPartitioned(isPartitioned: boolean): void {
+    this.#isPartitioned = isPartitioned;
+    // Discard reports from the other side of the partition.
     for (const map of this.all) {
       for (const other of this.all) {
-        if ((map === this.away) !== (other === this.away)) this.#reports.get(map)!.delete(other);
+        if ((map === this.isolated) !== (other === this.isolated))
+          this.#reports.get(map)!.delete(other);
       }
     }
   }
 
-  /** Whether anybody heard anything new. */
-  #hearAll(): boolean {
+  /** Syncs every pair of replicas and returns whether any entry was new. */
+  #syncAll(): boolean {
     let added = false;
     for (const to of this.all) {
       for (const from of this.all) added = this.#pull(to, from, END_MS) || added;
@@ -233,7 +250,7 @@ export class KvWorld {
     return added;
   }
 
-  #one<T>(items: readonly T[]): T {
+  #pick<T>(items: readonly T[]): T {
     return items[randomBelow(this.#random, items.length)]!;
   }
 
@@ -242,12 +259,12 @@ export class KvWorld {
   }
 }
 
-/** Now and then a clock is wrong by up to a day, and right again at the next look. */
+/** Returns a transient clock error: usually 0, occasionally up to a day in either direction. */
 export function jumpMs(random: Random): number {
   return random() < 0.05 ? randomBelow(random, 2 * DAY_MS) - DAY_MS : 0;
 }
 
-export function nameOf({ era, wallMs, counter, node }: Stamp): string {
+export function nameOf({ era, wallMs, counter, node }: HlcTimestamp): string {
   return `${era} ${wallMs} ${counter} ${node}`;
 }
 

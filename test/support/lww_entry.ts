@@ -1,15 +1,15 @@
 /**
- * Entries of lww_map as somebody might make them who keeps to no clock.
+ * Builds LwwMap entries with arbitrary timestamps.
  *
  * @module
  */
 import { ByteWriter } from "../../robots/crdt/bytes.ts";
-import { type Stamp, writeStamp } from "../../robots/crdt/hybrid_logical_clock.ts";
+import { type HlcTimestamp, writeStamp } from "../../robots/crdt/hybrid_logical_clock.ts";
 
-/** An encoded write at `key`; no value is a deletion. */
+/** Encodes a write to `key`, or a deletion if `value` is omitted. */
 export function lwwEntry(
   key: string,
-  stamp: Stamp,
+  stamp: HlcTimestamp,
   value?: readonly number[],
   presence = value ? 1 : 0,
 ): Uint8Array {

@@ -1,15 +1,15 @@
 /**
- * What a Markdown file claims that a machine can look at: links, headings, code, commands.
+ * Extracts links, headings, code and commands from Markdown.
  *
  * @module
  */
 
-/** A command line of hearsay as it stands in a text. */
+/** A hearsay command line found in a document. */
 export interface CommandLine {
   readonly text: string;
-  /** `run` for `npm start`; `undefined` when none is named, as in `hearsay --help`. */
+  /** Subcommand: `run` for `npm start`, or `undefined` if there is none, as in `hearsay --help`. */
   readonly command: string | undefined;
-  /** `--robots` and the like. */
+  /** Long flags, such as `--robots`. */
   readonly flags: readonly string[];
 }
 
@@ -20,13 +20,13 @@ const HEARSAY =
   /^(?:[A-Z_]+=\S* )*(?:(?:npx |node bin\/|bin\/)?hearsay(?:\.mjs)?(?= |$)|npm start(?: --(?= |$))?)(.*)$/;
 const FLAG = /(?<=^|\s)--[a-z][a-z-]*/g;
 
-/** Targets of links and pictures, outside code. */
+/** Returns link and image targets outside code. */
 export function linksOf(markdown: string): string[] {
   const text = markdown.replaceAll(FENCE, "").replaceAll(INLINE_CODE, "");
   return [...text.matchAll(LINK)].map(([, inline, html]) => inline ?? html!);
 }
 
-/** The anchors of a file's headings, as GitHub makes them. */
+/** Returns the GitHub-style anchors of all headings. */
 export function anchorsOf(markdown: string): string[] {
   const text = markdown.replaceAll(FENCE, "");
   return [...text.matchAll(/^#{1,6} +(.*)$/gm)].map(([, heading]) =>
@@ -38,14 +38,14 @@ export function anchorsOf(markdown: string): string[] {
   );
 }
 
-/** The code blocks in one of these languages. */
+/** Returns the fenced code blocks in the given languages. */
 export function blocksOf(markdown: string, languages: readonly string[]): string[] {
   return [...markdown.matchAll(FENCE)]
     .filter(([text]) => languages.includes(/\w+/.exec(text.split("\n", 1)[0]!)?.[0] ?? ""))
     .map(([, , code]) => code!);
 }
 
-/** Lines of code blocks, continued lines joined, and inline code. */
+/** Returns inline code and the lines of code blocks, with continuation lines joined. */
 export function codeOf(markdown: string): string[] {
   const blocks = [...markdown.matchAll(FENCE)].flatMap(([, , code]) =>
     code!.replaceAll(/\\\n */g, "").split("\n"),
@@ -54,7 +54,9 @@ export function codeOf(markdown: string): string[] {
   return [...blocks, ...[...rest.matchAll(INLINE_CODE)].map(([, code]) => code!)];
 }
 
-/** The calls of hearsay in `code`, one a line at most; what follows a pipe is another program's. */
+/**
+ * Returns hearsay invocations, at most one per line, ignoring anything after a pipe or redirect.
+ */
 export function commandLinesOf(code: readonly string[]): CommandLine[] {
   return code.flatMap((line) => {
     const call = line.replace(/ (\||>|2>|&|#|;) ?.*$/, "").replace(/^\$ /, "");
@@ -67,7 +69,7 @@ export function commandLinesOf(code: readonly string[]): CommandLine[] {
   });
 }
 
-/** Every long flag that `text` names. */
+/** Returns all long flags in `text`. */
 export function flagsOf(text: string): string[] {
   return text.match(FLAG) ?? [];
 }

@@ -1,5 +1,5 @@
 /**
- * `hearsay mesh` as another program uses it: a process that is sent lines and answers with JSON.
+ * Drives `hearsay mesh --json` as a child process.
  *
  * @module
  */
@@ -10,70 +10,70 @@ import type { MeshPeer, MeshStatus } from "../../robots/mesh/mod.ts";
 import type { Json } from "../../robots/mesh/values.ts";
 import { startHearsay } from "./hearsay.ts";
 
-/** Only what never comes takes so long. */
-const PATIENCE = { timeout: 300_000, interval: 50 };
+/** A generous timeout, so that only a real failure exceeds it. */
+const WAIT_OPTIONS = { timeout: 300_000, interval: 50 };
 
 export type Entries = Readonly<Record<string, Json>>;
 
 export class MeshCommand {
   readonly id: string;
   readonly #input: NodeJS.WritableStream;
-  /** Who waits for an answer, in the order of the questions. */
-  readonly #waiting: ((answer: unknown) => void)[] = [];
+  /** Resolvers for pending requests, oldest first. */
+  readonly #pending: ((response: unknown) => void)[] = [];
 
   constructor(id: string, ...args: readonly string[]) {
     this.id = id;
     const { process } = startHearsay(["mesh", id, ...args, "--json"], { hasInput: true });
     this.#input = process.stdin!;
     createInterface({ input: process.stdout! }).on("line", (line) => {
-      const answer: unknown = JSON.parse(line);
-      const isEvent = typeof answer === "object" && answer !== null && "kind" in answer;
-      if (!isEvent) this.#waiting.shift()!(answer);
+      const response: unknown = JSON.parse(line);
+      const isEvent = typeof response === "object" && response !== null && "kind" in response;
+      if (!isEvent) this.#pending.shift()!(response);
     });
   }
 
-  ask(line: string): Promise<unknown> {
+  request(line: string): Promise<unknown> {
     this.#input.write(`${line}\n`);
-    return new Promise((resolve) => this.#waiting.push(resolve));
+    return new Promise((resolve) => this.#pending.push(resolve));
   }
 
   async list(): Promise<Entries> {
-    return (await this.ask("list")) as Entries;
+    return (await this.request("list")) as Entries;
   }
 
-  /** The others of this status. */
+  /** Returns the IDs of the peers that have `status`. */
   async peers(status: MeshPeer["status"]): Promise<string[]> {
-    const peers = (await this.ask("peers")) as readonly MeshPeer[];
+    const peers = (await this.request("peers")) as readonly MeshPeer[];
     return peers.filter((peer) => peer.status === status).map(({ id }) => id);
   }
 }
 
-/** Starts nodes that join through the first one, and waits until each knows all others. */
+/** Starts nodes that use the first as their seed and waits until all are connected. */
 export async function startMesh(
   ids: readonly string[],
   ...flags: readonly string[]
 ): Promise<readonly MeshCommand[]> {
   const first = new MeshCommand(ids[0]!, "0", ...flags);
-  const { address } = (await first.ask("status")) as MeshStatus;
-  const place = address.split(":");
-  const others = ids.slice(1).map((id) => new MeshCommand(id, "0", ...place, ...flags));
+  const { address } = (await first.request("status")) as MeshStatus;
+  const seed = address.split(":");
+  const others = ids.slice(1).map((id) => new MeshCommand(id, "0", ...seed, ...flags));
   const all = [first, ...others];
-  await soon(async () => {
+  await waitFor(async () => {
     for (const node of all) expect(await node.peers("alive")).toHaveLength(others.length);
   });
   return all;
 }
 
-/** Waits until all nodes hold the same, and returns it. */
-export async function agreement(nodes: readonly MeshCommand[]): Promise<Entries> {
-  return soon(async () => {
+/** Waits until all nodes have the same entries and returns them. */
+export async function waitForConvergence(nodes: readonly MeshCommand[]): Promise<Entries> {
+  return waitFor(async () => {
     const [first, ...others] = await Promise.all(nodes.map((node) => node.list()));
     for (const other of others) expect(other).toEqual(first);
     return first!;
   });
 }
 
-/** Waits until `check` does not throw any more. */
-export function soon<T>(check: () => Promise<T>): Promise<T> {
-  return vi.waitFor(check, PATIENCE);
+/** Retries `check` until it stops throwing. */
+export function waitFor<T>(check: () => Promise<T>): Promise<T> {
+  return vi.waitFor(check, WAIT_OPTIONS);
 }

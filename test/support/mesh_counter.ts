@@ -1,6 +1,6 @@
 /**
- * A node of a mesh that counts until it is killed. It prints what it finds when it begins, then each number twice:
- * `N?` before it writes it, and `N` when that outlives it.
+ * A mesh node that counts until it is killed. It prints the restored count at startup, then `N?`
+ * before writing each number and `N` once the write is durable.
  *
  * @module
  */

@@ -1,6 +1,5 @@
 /**
- * What every strategy keeps that narrows a difference down by hashes of ids and remembers nothing of
- * a conversation.
+ * Shared tests for the stateless strategies that locate differences by hashing ID ranges.
  *
  * @module
  */
@@ -22,13 +21,13 @@ import {
 } from "../../robots/reconcile/strategy.ts";
 import { OWN_KINDS } from "../../robots/reconcile/entry_transfer.ts";
 import { Highest } from "./highest.ts";
-import { type Link, talk } from "./talk.ts";
+import { type Link, runExchange } from "./sync_exchange.ts";
 import { runs } from "./runs.ts";
 
 const WIDE: Limits = { messageBytesMax: 128 * 1024, burstMessagesMax: 64 };
 export const NARROW: Limits = { messageBytesMax: 512, burstMessagesMax: 16 };
 
-/** Elements of this state only, and of both. */
+/** Numbers of shared elements and of elements unique to each state. */
 export interface Sizes {
   readonly both: number;
   readonly a: number;
@@ -47,152 +46,174 @@ export function pairOf({ both, a, b }: Sizes): [Reconcilable, Reconcilable] {
 
 const agree = (a: Reconcilable, b: Reconcilable): boolean => equalStates(a.entries, b.entries);
 
-/** A replica whose hashes are wrong, though it names its ids and entries as they are. */
-class Liar extends Reconcilable {
-  readonly #lies = new LyingTrie(this.index);
+/** A replica that reports incorrect hashes but correct IDs and entries. */
+class BadHashReplica extends Reconcilable {
+  readonly #badTrie = new BadHashTrie(this.index);
 
   override get trie(): IdTrie {
-    return this.#lies;
+    return this.#badTrie;
   }
 }
 
-class LyingTrie extends IdTrie {
+class BadHashTrie extends IdTrie {
   override sum(range: IdRange): IdSum {
     const sum = super.sum(range);
     return { ...sum, high: ~sum.high };
   }
 }
 
-/** `side`, and `heard` is told of every message to it and of what it made of that. */
-function overheard(
-  side: SyncSession,
-  heard: (message: Uint8Array, made: ReceiveResult) => void,
+/** Wraps a session to report each incoming message and its result. */
+function spyOn(
+  session: SyncSession,
+  onReceive: (message: Uint8Array, result: ReceiveResult) => void,
 ): SyncSession {
   return {
-    begin: (nowMs) => side.begin(nowMs),
+    begin: (nowMs) => session.begin(nowMs),
     receive: (message, nowMs) => {
-      const made = side.receive(message, nowMs);
-      heard(message, made);
-      return made;
+      const result = session.receive(message, nowMs);
+      onReceive(message, result);
+      return result;
     },
   };
 }
 
-/** What must hold of every answer. */
-function mustBeBounded(heard: ReceiveResult, limits: Limits): void {
-  if (heard.kind !== "accepted") return;
-  expect(heard.replies.length).toBeLessThanOrEqual(limits.burstMessagesMax);
-  const largest = Math.max(0, ...heard.replies.map(({ length }) => length));
+/** Asserts that the replies are within `limits`. */
+function assertWithinLimits(result: ReceiveResult, limits: Limits): void {
+  if (result.kind !== "accepted") return;
+  expect(result.replies.length).toBeLessThanOrEqual(limits.burstMessagesMax);
+  const largest = Math.max(0, ...result.replies.map(({ length }) => length));
   expect(largest).toBeLessThanOrEqual(limits.messageBytesMax);
 }
 
-/** Hears `message` and checks what must hold whatever it is. */
-function tell(state: Reconcilable, side: SyncSession, message: Uint8Array): ReceiveResult["kind"] {
+/**
+ * Delivers `message` and checks the reply limits, and that the state changes only if new entries
+ * are reported.
+ */
+function receiveAndCheck(
+  state: Reconcilable,
+  session: SyncSession,
+  message: Uint8Array,
+): ReceiveResult["kind"] {
   const before = encodeState(state.entries);
-  const heard = side.receive(message, 0);
-  mustBeBounded(heard, NARROW);
-  const changes = heard.kind === "accepted" && heard.items > 0;
+  const result = session.receive(message, 0);
+  assertWithinLimits(result, NARROW);
+  const changes = result.kind === "accepted" && result.items > 0;
   if (!changes) expect(equalBytes(encodeState(state.entries), before)).toBe(true);
-  return heard.kind;
+  return result.kind;
 }
 
 /**
- * Defines the tests.
+ * Registers the shared tests for `strategy`.
  *
- * @param legsMax Most legs of a conversation of 10,000 ids, with as many that are missing.
+ * @param hopsMax Maximum hops in an exchange with up to 10,000 IDs, any number of which may be
+ *   missing.
  */
-export function narrowsDown(strategy: Strategy, legsMax: number): void {
-  /** A side that must keep its limits. */
-  function sideOf(state: Reconcilable, limits: Limits): SyncSession {
-    return overheard(strategy.createSession(state, limits), (_, made) =>
-      mustBeBounded(made, limits),
+export function testRangeHashStrategy(strategy: Strategy, hopsMax: number): void {
+  /** Creates a session that asserts its reply limits. */
+  function sessionOf(state: Reconcilable, limits: Limits): SyncSession {
+    return spyOn(strategy.createSession(state, limits), (_, result) =>
+      assertWithinLimits(result, limits),
     );
   }
 
-  /** How many conversations, alternately begun, it takes until they agree; `most` if they do not. */
+  /**
+   * Runs exchanges with alternating initiators. Returns the number needed to converge, or `limit`
+   * on failure.
+   */
   function untilEqual(
     [a, b]: readonly [Reconcilable, Reconcilable],
     limits: Limits,
-    most: number,
+    limit: number,
     link: Link = {},
   ): number {
-    const sides = [sideOf(a, limits), sideOf(b, limits)] as const;
-    for (let times = 0; times < most; times++) {
+    const sessions = [sessionOf(a, limits), sessionOf(b, limits)] as const;
+    for (let times = 0; times < limit; times++) {
       if (agree(a, b)) return times;
-      const [begins, answers] = times % 2 === 0 ? sides : [sides[1], sides[0]];
-      const once = talk(begins, answers, link);
-      expect(once.refusals).toEqual([]);
-      expect(once.legs).toBeLessThanOrEqual(legsMax);
+      const [initiator, responder] = times % 2 === 0 ? sessions : [sessions[1], sessions[0]];
+      const stats = runExchange(initiator, responder, link);
+      expect(stats.refusals).toEqual([]);
+      expect(stats.hops).toBeLessThanOrEqual(hopsMax);
     }
-    return most;
+    return limit;
   }
 
-  /** What a conversation says, message by message. */
-  function saidBetween(sizes: Sizes): Uint8Array[] {
-    const said: Uint8Array[] = [];
+  /** Captures the messages of one exchange. */
+  function captureMessages(sizes: Sizes): Uint8Array[] {
+    const messages: Uint8Array[] = [];
     const [a, b] = pairOf(sizes).map((state) =>
-      overheard(strategy.createSession(state, NARROW), (message) => said.push(message)),
+      spyOn(strategy.createSession(state, NARROW), (message) => messages.push(message)),
     );
-    talk(a!, b!);
-    return said;
+    runExchange(a!, b!);
+    return messages;
   }
 
-  describe("states that are equal", () => {
-    test.each([0, 1, 20, 1000])("say so in one small message: %i entries", (both) => {
-      const [a, b] = pairOf({ both, a: 0, b: 0 });
-      const idle = talk(strategy.createSession(a, NARROW), strategy.createSession(b, NARROW));
-      expect(idle.messages).toBe(1);
-      expect(idle.bytes).toBeLessThan(16);
-    });
+  describe("with equal states", () => {
+    test.each([0, 1, 20, 1000])(
+      "detects equal states of %i entries with one small message",
+      (both) => {
+        const [a, b] = pairOf({ both, a: 0, b: 0 });
+        const idle = runExchange(
+          strategy.createSession(a, NARROW),
+          strategy.createSession(b, NARROW),
+        );
+        expect(idle.messages).toBe(1);
+        expect(idle.bytes).toBeLessThan(16);
+      },
+    );
   });
 
-  describe("states that differ", () => {
-    test("agree after one conversation when there is room for it", () => {
+  describe("with different states", () => {
+    test("converges in one exchange when the limits allow it", () => {
       const few = fc.nat(40);
       const many = fc.nat(500);
       const anySizes = fc.record({ both: fc.oneof(few, fc.nat(3000)), a: many, b: many });
       fc.assert(
         fc.property(anySizes, fc.boolean(), (sizes, aBegins) => {
           const [a, b] = pairOf(sizes);
-          const sides = [strategy.createSession(a, WIDE), strategy.createSession(b, WIDE)] as const;
-          const once = aBegins ? talk(sides[0], sides[1]) : talk(sides[1], sides[0]);
+          const sessions = [
+            strategy.createSession(a, WIDE),
+            strategy.createSession(b, WIDE),
+          ] as const;
+          const stats = aBegins
+            ? runExchange(sessions[0], sessions[1])
+            : runExchange(sessions[1], sessions[0]);
           expect(agree(a, b)).toBe(true);
-          expect(once.legs).toBeLessThanOrEqual(legsMax);
-          expect(once.refusals).toEqual([]);
-          expect(talk(sides[0], sides[1]).messages).toBe(1);
+          expect(stats.hops).toBeLessThanOrEqual(hopsMax);
+          expect(stats.refusals).toEqual([]);
+          expect(runExchange(sessions[0], sessions[1]).messages).toBe(1);
         }),
         { numRuns: runs(10, 30) },
       );
     });
 
-    test.each([1, 2, 10, 100, 500])("cost about the same legs for each difference: %i", (d) => {
+    test.each([1, 2, 10, 100, 500])("stays within the hop limit for %i differences", (d) => {
       const [a, b] = pairOf({ both: 10_000 - d, a: d - Math.floor(d / 2), b: Math.floor(d / 2) });
-      const once = talk(strategy.createSession(a, WIDE), strategy.createSession(b, WIDE));
+      const stats = runExchange(strategy.createSession(a, WIDE), strategy.createSession(b, WIDE));
       expect(agree(a, b)).toBe(true);
-      expect(once.legs).toBeLessThanOrEqual(legsMax);
+      expect(stats.hops).toBeLessThanOrEqual(hopsMax);
     });
 
-    test("are not compared where one has nothing", () => {
+    test("skips the comparison when one side is empty", () => {
       const [nothing, all] = pairOf({ both: 0, a: 0, b: 5000 });
-      const given = talk(sideOf(nothing, WIDE), sideOf(all, WIDE));
-      expect(given.legs).toBe(2);
+      const given = runExchange(sessionOf(nothing, WIDE), sessionOf(all, WIDE));
+      expect(given.hops).toBe(2);
       expect(agree(nothing, all)).toBe(true);
       const [everything, none] = pairOf({ both: 0, a: 5000, b: 0 });
-      const asked = talk(sideOf(everything, WIDE), sideOf(none, WIDE));
-      expect(asked.legs).toBe(3);
+      const asked = runExchange(sessionOf(everything, WIDE), sessionOf(none, WIDE));
+      expect(asked.hops).toBe(3);
       expect(agree(everything, none)).toBe(true);
     });
 
     test.each([
-      ["nothing and all", { both: 0, a: 0, b: 10_000 }],
-      ["all and nothing", { both: 0, a: 10_000, b: 0 }],
-      ["few and many", { both: 5, a: 3, b: 2000 }],
-      ["nothing in common", { both: 0, a: 700, b: 900 }],
-    ])("go on where they stopped, in small messages: %s", (_, sizes) => {
+      ["empty initiator", { both: 0, a: 0, b: 10_000 }],
+      ["empty responder", { both: 0, a: 10_000, b: 0 }],
+      ["small and large state", { both: 5, a: 3, b: 2000 }],
+      ["disjoint states", { both: 0, a: 700, b: 900 }],
+    ])("resumes across exchanges with small messages: %s", (_, sizes) => {
       expect(untilEqual(pairOf(sizes), NARROW, 40)).toBeLessThan(40);
     });
 
-    test("agree though messages are lost, doubled and overtaken", () => {
+    test("converges despite message loss, duplication and reordering", () => {
       const anyLink = fc.record({ seed: fc.nat(), loss: fc.nat(30), other: fc.nat(40) });
       const anyLimits = fc.record({
         messageBytesMax: fc.integer({ min: 512, max: 3000 }),
@@ -202,18 +223,18 @@ export function narrowsDown(strategy: Strategy, legsMax: number): void {
       fc.assert(
         fc.property(anyLink, anyLimits, anySizes, ({ seed, loss, other }, limits, sizes) => {
           const random = seededRandom(`${seed}`);
-          const chance = other / 100;
-          const link = { random, loss: loss / 100, duplicate: chance, reorder: chance };
+          const rate = other / 100;
+          const link = { random, loss: loss / 100, duplicate: rate, reorder: rate };
           expect(untilEqual(pairOf(sizes), limits, 1000, link)).toBeLessThan(1000);
         }),
         { numRuns: runs(5, 15) },
       );
     });
 
-    test("agree one message at a time, though much is given in vain", () => {
-      // What a has is older for half of the keys, and b does not want it.
+    test("converges with single-message bursts when most sent entries are superseded", () => {
+      // Most of a's values are older than b's, so sending them makes no progress.
       const [a, b] = [new Highest(), new Highest()];
-      const random = seededRandom("in vain");
+      const random = seededRandom("superseded");
       for (let i = 0; i < 600; i++) {
         a.raise(`${i}`, 1);
         b.raise(`${i}`, random() < 0.9 ? 2 : 0);
@@ -223,73 +244,77 @@ export function narrowsDown(strategy: Strategy, legsMax: number): void {
       expect(untilEqual(states, limits, 3000)).toBeLessThan(3000);
     });
 
-    test("do not wait for an entry that no message can carry", () => {
+    test("an oversized entry does not block the others", () => {
       const [a, b] = pairOf({ both: 50, a: 100, b: 100 });
       const large = new GSet();
       large.add("x".repeat(NARROW.messageBytesMax));
       a.merge([large.entry([...large.keys()][0]!)!], 0);
-      const sides = [strategy.createSession(a, NARROW), strategy.createSession(b, NARROW)] as const;
-      for (let times = 0; times < 4; times++) talk(sides[0], sides[1]);
+      const sessions = [
+        strategy.createSession(a, NARROW),
+        strategy.createSession(b, NARROW),
+      ] as const;
+      for (let times = 0; times < 4; times++) runExchange(sessions[0], sessions[1]);
       expect(b.index.count).toBe(250);
       expect(a.index.count).toBe(251);
     });
   });
 
-  describe("a peer that", () => {
+  describe("with a malicious peer", () => {
     const sizes = { both: 400, a: 40, b: 50 };
 
-    test("sends anything is heard or refused", () => {
+    test("handles random messages without throwing or exceeding its limits", () => {
       const [a] = pairOf(sizes);
-      const side = strategy.createSession(a, NARROW);
+      const session = strategy.createSession(a, NARROW);
       const anyKind = fc.nat({ max: OWN_KINDS + 4 });
       const anyMessage = fc
         .tuple(anyKind, fc.uint8Array({ maxLength: NARROW.messageBytesMax + 1 }))
         .map(([kind, rest]) => Uint8Array.from([STRATEGY_CODES[strategy.name], kind, ...rest]));
       fc.assert(
         fc.property(fc.oneof(anyMessage, fc.uint8Array()), (message) => {
-          expect(["accepted", "refused"]).toContain(tell(a, side, message));
+          expect(["accepted", "refused"]).toContain(receiveAndCheck(a, session, message));
         }),
         { numRuns: runs(200, 1000) },
       );
     });
 
-    test("cuts messages short or makes them longer is refused, or gets answers", () => {
-      const said = saidBetween(sizes);
-      expect(said.length).toBeGreaterThan(8);
+    test("rejects or safely handles truncated and extended messages", () => {
+      const messages = captureMessages(sizes);
+      expect(messages.length).toBeGreaterThan(8);
       let refusals = 0;
-      for (const message of said) {
+      for (const message of messages) {
         const [a] = pairOf(sizes);
-        const side = strategy.createSession(a, NARROW);
+        const session = strategy.createSession(a, NARROW);
         for (let length = 0; length < message.length; length += 1 + (length >> 4)) {
-          if (tell(a, side, message.slice(0, length)) === "refused") refusals += 1;
+          if (receiveAndCheck(a, session, message.slice(0, length)) === "refused") refusals += 1;
         }
-        if (tell(a, side, Uint8Array.from([...message, 0])) === "refused") refusals += 1;
+        if (receiveAndCheck(a, session, Uint8Array.from([...message, 0])) === "refused")
+          refusals += 1;
       }
-      expect(refusals).toBeGreaterThan(said.length);
+      expect(refusals).toBeGreaterThan(messages.length);
     });
 
-    test("flips bits is heard or refused", () => {
-      const said = saidBetween(sizes);
+    test("handles bit flips without throwing or exceeding its limits", () => {
+      const messages = captureMessages(sizes);
       fc.assert(
-        fc.property(fc.nat(said.length - 1), fc.nat(4095), (which, bit) => {
+        fc.property(fc.nat(messages.length - 1), fc.nat(4095), (which, bit) => {
           const [a] = pairOf(sizes);
-          const flipped = Uint8Array.from(said[which]!);
+          const flipped = Uint8Array.from(messages[which]!);
           flipped[(bit >> 3) % flipped.length]! ^= 1 << (bit & 7);
           expect(["accepted", "refused"]).toContain(
-            tell(a, strategy.createSession(a, NARROW), flipped),
+            receiveAndCheck(a, strategy.createSession(a, NARROW), flipped),
           );
         }),
         { numRuns: runs(50, 200) },
       );
     });
 
-    test("sends more than a message may have is refused", () => {
+    test("rejects an oversized message", () => {
       const [a] = pairOf(sizes);
       const message = new Uint8Array(NARROW.messageBytesMax + 1).fill(
         STRATEGY_CODES[strategy.name],
       );
-      const heard = strategy.createSession(a, NARROW).receive(message, 0);
-      expect(heard).toEqual({ kind: "refused", reason: "oversized" });
+      const result = strategy.createSession(a, NARROW).receive(message, 0);
+      expect(result).toEqual({ kind: "refused", reason: "oversized" });
     });
 
     test.each([
@@ -298,22 +323,22 @@ export function narrowsDown(strategy: Strategy, legsMax: number): void {
       [5000, 5000],
       [0, 3000],
       [3000, 0],
-    ])("hashes falsely is told what it lacks, and comes to an end: %i and %i", (a, b) => {
+    ])("converges and terminates despite incorrect hashes (%i and %i entries)", (a, b) => {
       const honest = setOf(["both", a]);
-      const liar = new Liar(setOf(["both", b], ["more", 1]).entries);
-      // Whoever hears the first message sees that they differ, and later ones differ for ever.
-      for (const [begins, answers] of [
-        [honest, liar],
-        [liar, honest],
-        [honest, liar],
+      const faulty = new BadHashReplica(setOf(["both", b], ["more", 1]).entries);
+      // The hashes never match, even after the states become equal.
+      for (const [initiator, responder] of [
+        [honest, faulty],
+        [faulty, honest],
+        [honest, faulty],
       ] as const) {
-        const once = talk(
-          strategy.createSession(begins, WIDE),
-          strategy.createSession(answers, WIDE),
+        const stats = runExchange(
+          strategy.createSession(initiator, WIDE),
+          strategy.createSession(responder, WIDE),
         );
-        expect(once.legs).toBeLessThanOrEqual(legsMax);
-        expect(once.refusals).toEqual([]);
-        expect(agree(honest, liar)).toBe(true);
+        expect(stats.hops).toBeLessThanOrEqual(hopsMax);
+        expect(stats.refusals).toEqual([]);
+        expect(agree(honest, faulty)).toBe(true);
       }
     });
   });

@@ -1,11 +1,11 @@
 /**
- * Runs a command in a real pseudo terminal, by util-linux's `script`.
+ * Runs a command in a real pseudoterminal using util-linux `script`.
  *
  * @module
  */
 import { spawn, spawnSync } from "node:child_process";
 
-/** A piece of output, as it came. */
+/** A chunk of output and its arrival time. */
 export interface Chunk {
   readonly atMs: number;
   readonly text: string;
@@ -24,35 +24,35 @@ export interface PseudoTerminal {
   readonly chunks: readonly Chunk[];
   /** The command's exit code. */
   readonly ended: Promise<number | null>;
-  /** Types on its keyboard. */
+  /** Sends keystrokes to the terminal. */
   type(keys: string): void;
-  /** Ends it at once. */
+  /** Kills the terminal with SIGKILL. */
   kill(): void;
 }
 
-/** Why there is no pseudo terminal here; `undefined` when there is. */
+/** Returns why pseudoterminals are unavailable, or `undefined` if they are available. */
 export function noPseudoTerminal(): string | undefined {
   const { stdout } = spawnSync("script", ["--version"], { encoding: "utf8" });
-  return stdout?.includes("util-linux") ? undefined : "there is no util-linux script on PATH";
+  return stdout?.includes("util-linux") ? undefined : "util-linux script not found on PATH";
 }
 
-/** Starts `command`; whoever calls sees to its end. */
+/** Starts `command` in a pseudoterminal. The caller must make sure that it exits. */
 export function inTerminal(
   command: readonly string[],
   { columns, rows, env = {}, cwd = process.cwd() }: PseudoTerminalOptions,
 ): PseudoTerminal {
-  const line = `stty cols ${columns} rows ${rows}; exec ${command.map(quoted).join(" ")}`;
+  const line = `stty cols ${columns} rows ${rows}; exec ${command.map(shellQuote).join(" ")}`;
   const child = spawn("script", ["-qefc", line, "/dev/null"], {
     cwd,
     env: { ...process.env, ...PLAIN_TERMINAL, SHELL: "/bin/sh", ...env },
     stdio: ["pipe", "pipe", "inherit"],
   });
   const chunks: Chunk[] = [];
-  const beganMs = performance.now();
+  const startedAtMs = performance.now();
   const decoder = new TextDecoder();
   child.stdout.on("data", (bytes: Buffer) => {
     const text = decoder.decode(bytes, { stream: true });
-    chunks.push({ atMs: performance.now() - beganMs, text });
+    chunks.push({ atMs: performance.now() - startedAtMs, text });
   });
   child.stdin.on("error", () => {});
   return {
@@ -66,7 +66,7 @@ export function inTerminal(
   };
 }
 
-/** A usual terminal, whatever this process runs in. */
+/** Environment of a standard terminal, independent of where the tests run. */
 const PLAIN_TERMINAL = {
   TERM: "xterm-256color",
   LC_ALL: "C.UTF-8",
@@ -78,6 +78,6 @@ const PLAIN_TERMINAL = {
   HEARSAY_NO_LIVE: undefined,
 };
 
-function quoted(argument: string): string {
+function shellQuote(argument: string): string {
   return `'${argument.replaceAll("'", `'\\''`)}'`;
 }

@@ -1,5 +1,5 @@
 /**
- * Redis for tests: the one they share, and servers of their own to break.
+ * Redis test helpers: the shared server, and dedicated servers for destructive tests.
  *
  * @module
  */
@@ -16,23 +16,24 @@ import {
 } from "../../coordinator/run/redis_server/private_server.ts";
 import { cachedRedis } from "../../coordinator/run/redis_server/unpack.ts";
 
-/** Where the repository keeps an unpacked server. */
+/** Cache directory for the downloaded Redis server. */
 export const cacheDir = join(import.meta.dirname, "../../.cache");
 
-/** The Redis that all test files share: use a {@linkcode freshRun} each, and never FLUSHALL. */
+/** URL of the shared server. Use {@linkcode freshRun} in each test, and never call FLUSHALL. */
 export const redisUrl: string = inject("redisUrl");
 
-/** A name that no other test has, neither at once nor earlier. */
+/** Returns a unique run name. */
 export function freshRun(): RunName {
   const name = `test-${randomBytes(6).toString("hex")}`;
-  if (!isRunName(name)) throw new Error(`cannot name a run ${name}`);
+  if (!isRunName(name)) throw new Error(`invalid run name: ${name}`);
   return name;
 }
 
 /**
- * Starts a server for the running test, which may kill it; it is stopped when the test finishes.
+ * Starts a dedicated server that the current test may kill. The server is stopped when the test
+ * finishes.
  *
- * @throws Error outside a test: there use `startPrivateServer(redisBinary())`.
+ * @throws Error if called outside a test; use `startPrivateServer(redisBinary())` instead.
  */
 export async function startRedis(options: PrivateServerOptions = {}): Promise<PrivateServer> {
   const server = await startPrivateServer(redisBinary(), options);
@@ -40,11 +41,11 @@ export async function startRedis(options: PrivateServerOptions = {}): Promise<Pr
   return server;
 }
 
-/** The server program that the global set-up has made sure of. */
+/** Returns the Redis binary that the global setup found or downloaded. */
 export function redisBinary(): RedisBinary {
   const binary = redisOnPath(process.env) ?? cachedRedis(cacheDir);
   if (binary === undefined) {
-    throw new Error("this test needs a Redis server of its own, and there is only one in Docker");
+    throw new Error("cannot start a dedicated Redis server: no local binary found");
   }
   return binary;
 }

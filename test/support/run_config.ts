@@ -1,5 +1,5 @@
 /**
- * What a run may be like, for tests that only need one.
+ * A sample run configuration for tests.
  *
  * @module
  */

@@ -1,5 +1,6 @@
 /**
- * How much a sweep tries: a sample in `npm test`, all of it in `npm run test:long`.
+ * Iteration counts for randomized tests: a sample by default, the full count in
+ * `npm run test:long`.
  *
  * @module
  */
@@ -11,12 +12,12 @@ declare module "vitest" {
   }
 }
 
-/** Seeds or runs of a property. `few` must be enough to find a bug of the plain kind. */
+/** Returns `many` in long mode and `few` otherwise. `few` must be enough to catch simple bugs. */
 export function runs(few: number, many: number): number {
   return inject("isLong") ? many : few;
 }
 
-/** As many seeds, from "1" on. */
+/** Returns `runs(few, many)` consecutive seeds, starting at "1". */
 export function seeds(few: number, many: number): string[] {
   return Array.from({ length: runs(few, many) }, (_, i) => String(i + 1));
 }

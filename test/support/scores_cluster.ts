@@ -1,5 +1,5 @@
 /**
- * Nodes of `hearsay scores` in this process.
+ * Helpers for running `hearsay scores` nodes in the test process.
  *
  * @module
  */
@@ -8,8 +8,8 @@ import { type ScoresOptions, ScoresServer } from "../../apps/scores/server.ts";
 
 /** Opens a node that is closed at the end of the test. */
 export async function openScores(options: Partial<ScoresOptions> = {}): Promise<ScoresServer> {
-  const usual = { id: "node1", host: "127.0.0.1", port: 0, peers: [], intervalMs: 2000 };
-  const server = await ScoresServer.open({ ...usual, ...options });
+  const defaults = { id: "node1", host: "127.0.0.1", port: 0, peers: [], intervalMs: 2000 };
+  const server = await ScoresServer.open({ ...defaults, ...options });
   let isClosed = false;
   const close = server.close.bind(server);
   server.close = () => {
@@ -20,7 +20,7 @@ export async function openScores(options: Partial<ScoresOptions> = {}): Promise<
   return server;
 }
 
-/** Opens nodes that know each other. */
+/** Opens `count` nodes, each seeded with the earlier ones. */
 export async function openCluster(
   count: number,
   options: Partial<ScoresOptions> = {},
@@ -33,18 +33,18 @@ export async function openCluster(
   return nodes;
 }
 
-export interface Answer {
+export interface HttpResult {
   readonly status: number;
   readonly text: string;
   readonly headers: Headers;
 }
 
-/** Asks a node: `PUT /players/alice`. */
-export async function ask(
+/** Sends an HTTP request given as a line such as `PUT /players/alice`. */
+export async function send(
   { url }: ScoresServer,
   line: string,
   init: RequestInit = {},
-): Promise<Answer> {
+): Promise<HttpResult> {
   const [method, path] = line.split(" ") as [string, string];
   const response = await fetch(new URL(path, url), { method, ...init });
   return { status: response.status, text: await response.text(), headers: response.headers };

@@ -1,12 +1,12 @@
 /**
- * Nodes of `hearsay scores` as a game has them: processes that are asked over HTTP.
+ * Helper for running `hearsay scores` nodes as child processes.
  *
  * @module
  */
 import { eventually } from "./eventually.ts";
 import { type HearsayOptions, type Running, startHearsay } from "./hearsay.ts";
 
-/** Starts a node and waits until it answers. */
+/** Starts a node and waits until it is listening. */
 export async function startScores(
   args: readonly string[],
   options?: HearsayOptions,

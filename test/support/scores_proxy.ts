@@ -1,6 +1,6 @@
 /**
- * A proxy before nodes of `hearsay scores`, as nginx is with nothing but `proxy_pass`: nodes see another Host, answers
- * are held back until they are whole, and what nobody takes is answered with 502.
+ * Reverse proxy that mimics nginx with a bare `proxy_pass`: it rewrites Host, buffers responses,
+ * and returns 502 when there is no upstream.
  *
  * @module
  */
@@ -13,17 +13,17 @@ import type { ScoresServer } from "../../apps/scores/server.ts";
 
 export class ScoresProxy {
   readonly url: string;
-  /** Which node answers at a path. */
+  /** Selects the upstream node for a path. */
   route: (path: string) => ScoresServer | undefined | Promise<never>;
-  /** How many follow the events. */
-  readers = 0;
+  /** Number of open event streams. */
+  subscribers = 0;
 
   private constructor(url: string, route: ScoresProxy["route"]) {
     this.url = url;
     this.route = route;
   }
 
-  /** Opens one that is closed at the end of the test. */
+  /** Opens a proxy that is closed at the end of the test. */
   static async open(route: ScoresProxy["route"]): Promise<ScoresProxy> {
     const server = createServer(async (incoming, outgoing) => {
       const node = await proxy.route(incoming.url!);
@@ -33,24 +33,24 @@ export class ScoresProxy {
       }
       const { host } = new URL(node.url);
       const { method, headers } = incoming;
-      // Browsers send it over HTTPS and to their own machine only.
+      // Simulate a remote HTTP site: browsers send this header only over HTTPS or to localhost.
       delete headers["sec-fetch-site"];
-      const onward = request(new URL(incoming.url!, node.url), {
+      const upstream = request(new URL(incoming.url!, node.url), {
         method: method!,
         headers: { ...headers, host },
       });
-      incoming.pipe(onward);
-      outgoing.on("close", () => onward.destroy());
-      onward.on("error", () => outgoing.destroy());
-      onward.on("response", async (answer) => {
+      incoming.pipe(upstream);
+      outgoing.on("close", () => upstream.destroy());
+      upstream.on("error", () => outgoing.destroy());
+      upstream.on("response", async (response) => {
         const isStream = incoming.url === "/events";
-        if (isStream) proxy.readers += 1;
-        answer.on("close", () => void (proxy.readers -= Number(isStream)));
-        const isHeldBack = answer.headers["x-accel-buffering"] !== "no";
-        const whole = isHeldBack ? await answer.toArray().catch(() => []) : [];
-        outgoing.writeHead(answer.statusCode!, answer.headers);
-        if (isHeldBack) outgoing.end(Buffer.concat(whole));
-        else answer.pipe(outgoing);
+        if (isStream) proxy.subscribers += 1;
+        response.on("close", () => void (proxy.subscribers -= Number(isStream)));
+        const isBuffered = response.headers["x-accel-buffering"] !== "no";
+        const chunks = isBuffered ? await response.toArray().catch(() => []) : [];
+        outgoing.writeHead(response.statusCode!, response.headers);
+        if (isBuffered) outgoing.end(Buffer.concat(chunks));
+        else response.pipe(outgoing);
       });
     });
     await once(server.listen(0, "127.0.0.1"), "listening");

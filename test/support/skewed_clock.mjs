@@ -1,6 +1,6 @@
 /**
- * Loaded with `--import`, it makes the wall clock of a process, and of all that this one starts, wrong by
- * HEARSAY_TEST_SKEW_MS: as on another machine. Durations stay right.
+ * Simulates clock skew between machines. When loaded with `--import`, it shifts the wall clock of a
+ * process and its children by HEARSAY_TEST_SKEW_MS. Durations are not affected.
  *
  * @module
  */
@@ -8,8 +8,8 @@ const skewMs = Number(process.env.HEARSAY_TEST_SKEW_MS);
 const TrueDate = Date;
 
 globalThis.Date = class extends TrueDate {
-  constructor(...given) {
-    super(...(given.length > 0 ? given : [TrueDate.now() + skewMs]));
+  constructor(...args) {
+    super(...(args.length > 0 ? args : [TrueDate.now() + skewMs]));
   }
 
   static now() {

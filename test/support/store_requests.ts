@@ -1,5 +1,6 @@
 /**
- * Requests to key-value stores, drawn so that they meet: few keys, few values, few clients.
+ * Generates key-value requests from small sets of keys, values and clients, so that they often
+ * conflict.
  *
  * @module
  */
@@ -7,7 +8,7 @@ import * as fc from "fast-check";
 import type { Json } from "../../coordinator/workbench/checkers/history.ts";
 import type { Body, Message } from "../../robots/node/message.ts";
 
-/** Alike in JavaScript or as text, and all different as JSON. */
+/** Keys that are distinct as JSON but collide under loose equality or string conversion. */
 const KEYS: readonly Json[] = [1, "1", null, "null", [1], "[1]", { a: 1, b: [2] }];
 const VALUES: readonly Json[] = [0, "0", null, [0], { a: 1, b: 2 }];
 
@@ -15,7 +16,7 @@ export function request(src: string, body: Body): Message {
   return { src, dest: "kv", body };
 }
 
-/** Any request of a store. */
+/** Returns an arbitrary that generates read, write and cas requests. */
 export function anyStoreRequest(): fc.Arbitrary<Message> {
   const key = fc.constantFrom(...KEYS);
   const value = fc.constantFrom(...VALUES);

@@ -1,37 +1,36 @@
 /**
- * What a source file says, read from its syntax tree: what it imports, which globals it uses, which
- * text it holds. Comments are no part of it.
+ * Extracts imports, global references and string literals from a file's syntax tree.
  *
  * @module
  */
 import { parseAst } from "vitest/node";
 
-/** One module that a file names. */
+/** An import or re-export. */
 export interface Import {
   readonly specifier: string;
-  /** Erased before the program runs, so that it costs nothing at run time. */
+  /** Whether the import is erased at compile time. */
   readonly typeOnly: boolean;
-  /** Loaded only when the program comes to it. */
+  /** Whether this is a dynamic `import()`. */
   readonly lazy: boolean;
 }
 
 export interface Syntax {
   readonly imports: readonly Import[];
-  /** Dynamic imports whose module is computed: nobody can tell what they load. */
+  /** Number of dynamic imports whose specifier cannot be determined statically. */
   readonly computedImports: number;
-  /** Names used as values that no import or declaration of the file gives: `Date`, `Math.random`. */
+  /** Value references that the file does not import or declare, such as `Date` or `Math.random`. */
   readonly globals: ReadonlySet<string>;
-  /** Strings, and the fixed parts of templates. */
+  /** String literals and the static parts of template literals. */
   readonly texts: readonly string[];
 }
 
-/** A node of the tree, as far as it is looked at here. */
+/** Minimal AST node type. */
 interface Node {
   readonly type: string;
   readonly [field: string]: unknown;
 }
 
-/** Expressions that only change the type of the one inside; all other TS nodes are types. */
+/** TypeScript nodes that wrap a runtime expression. All other TS nodes are types. */
 const TS_EXPRESSIONS = new Set([
   "TSAsExpression",
   "TSSatisfiesExpression",
@@ -40,11 +39,7 @@ const TS_EXPRESSIONS = new Set([
   "TSTypeAssertion",
 ]);
 
-/**
- * Reads a file.
- *
- * @throws Error when it does not parse.
- */
+/** Parses and analyzes a source file. @throws Error on a syntax error. */
 export function readSyntax(path: string, source: string): Syntax {
   const lang = path.endsWith(".ts") ? "ts" : "js";
   const program = parseAst(source, { lang }) as unknown as Node;
@@ -122,14 +117,14 @@ function visit(node: Node, found: Found): void {
   }
 }
 
-/** `Math.random` and `Math["random"]` are one global; what else is read of it is none of our business. */
+/** Records a member access, treating `Math.random` and `Math["random"]` as the same global. */
 function visitMember(node: Node, found: Found): void {
   const object = node["object"] as Node;
   const property = node["property"] as Node;
   const name = node["computed"] === true ? textOf(property) : String(property["name"]);
   if (object.type === "Identifier" && name !== undefined) {
     found.used.add(`${String(object["name"])}.${name}`);
-    // Math alone is harmless; an alias of it is not, and is no member expression.
+    // `Math.max` and similar are pure. Only a bare `Math`, which could be aliased, is recorded.
     if (object["name"] !== "Math") found.used.add(String(object["name"]));
   } else {
     visit(object, found);
@@ -137,7 +132,7 @@ function visitMember(node: Node, found: Found): void {
   if (node["computed"] === true) visit(property, found);
 }
 
-/** Types hold nothing that runs, but they may import. */
+/** Visits a type, which has no runtime code but may contain imports. */
 function visitType(node: Node, found: Found): void {
   if (node.type === "TSImportType") return visit(node, found);
   for (const value of Object.values(node)) {

@@ -1,47 +1,47 @@
 /**
- * A clock that tests move by hand.
+ * Manually advanced timers for tests.
  *
  * @module
  */
 import type { Timers } from "../../robots/faults/faulty_transport.ts";
 
-interface Alarm {
+interface Timer {
   readonly atMs: number;
   readonly fn: () => void;
 }
 
-/** A clock that stands still until {@linkcode ManualTimers.advance}. */
+/** A fake clock that moves only on {@linkcode ManualTimers.advance}. */
 export class ManualTimers implements Timers {
   #nowMs = 0;
-  readonly #alarms = new Set<Alarm>();
+  readonly #timers = new Set<Timer>();
 
   nowMs(): number {
     return this.#nowMs;
   }
 
-  /** Alarms that have neither rung nor been cancelled. */
+  /** Number of timers that have not fired or been canceled. */
   get pending(): number {
-    return this.#alarms.size;
+    return this.#timers.size;
   }
 
   after(delayMs: number, fn: () => void): () => void {
-    const alarm = { atMs: this.#nowMs + delayMs, fn };
-    this.#alarms.add(alarm);
+    const timer = { atMs: this.#nowMs + delayMs, fn };
+    this.#timers.add(timer);
     return () => {
-      this.#alarms.delete(alarm);
+      this.#timers.delete(timer);
     };
   }
 
-  /** Lets `ms` pass and rings what is due, in order. */
+  /** Advances the clock by `ms` and fires due timers in order. */
   advance(ms: number): void {
     const endMs = this.#nowMs + ms;
     for (;;) {
-      let next: Alarm | undefined;
-      for (const alarm of this.#alarms) {
-        if (alarm.atMs <= endMs && (next === undefined || alarm.atMs < next.atMs)) next = alarm;
+      let next: Timer | undefined;
+      for (const timer of this.#timers) {
+        if (timer.atMs <= endMs && (next === undefined || timer.atMs < next.atMs)) next = timer;
       }
       if (next === undefined) break;
-      this.#alarms.delete(next);
+      this.#timers.delete(next);
       this.#nowMs = next.atMs;
       next.fn();
     }

@@ -1,5 +1,5 @@
 /**
- * Endpoints of UDP in virtual time: each datagram meets a fault plan, as it does before a socket.
+ * A simulated UDP network in virtual time that applies a fault plan to every outgoing datagram.
  *
  * @module
  */
@@ -10,68 +10,68 @@ import { type FaultPlan, NO_FAULTS } from "../../robots/faults/plan.ts";
 import type { Transport } from "../../robots/transport/transport.ts";
 import { Endpoint, type PeerInfo } from "../../robots/transport/datagrams/endpoint.ts";
 import { Keyring } from "../../robots/transport/datagrams/keyring.ts";
-import { RETRY_DEFAULTS, type RetryOptions } from "../../robots/transport/datagrams/pace.ts";
+import { RETRY_DEFAULTS, type RetryOptions } from "../../robots/transport/datagrams/congestion.ts";
 import { DATAGRAM_BYTES_MAX } from "../../robots/transport/datagrams/segment.ts";
 import { ManualTimers } from "./timers.ts";
 
-/** How long a datagram takes. */
-export const LATENCY_MS = 1;
+/** One-way datagram latency. */
+const LATENCY_MS = 1;
 
-/** One life of a robot. */
-export interface Inhabitant {
+/** One generation of a simulated node. */
+export interface UdpNode {
   readonly id: RobotId;
   readonly endpoint: Endpoint;
   readonly keys: Keyring;
-  /** Its datagrams on their way out. */
+  /** Fault layer for the node's outgoing datagrams. */
   readonly medium: FaultyTransport;
   readonly received: { readonly from: string; readonly bytes: Uint8Array }[];
-  readonly met: PeerInfo[];
+  readonly peers: PeerInfo[];
   lost: number;
 }
 
 export interface JoinOptions {
-  /** @default "1" */
+  /** Generation name. @default "1" */
   readonly generation?: string;
-  /** The first seals. @default none */
+  /** Encryption keys, primary first. @default none */
   readonly keys?: readonly Uint8Array[];
   readonly retry?: RetryOptions;
   /** Called synchronously for each delivered message. */
   readonly onMessage?: () => void;
 }
 
-/** Robots whose addresses are their names. */
+/** A simulated network in which each node's address is its ID. */
 export class UdpWorld {
   readonly timers = new ManualTimers();
-  /** Hears every datagram that leaves. */
+  /** Called with every datagram that passes the fault layer. */
   sniff: (datagram: Uint8Array, from: string, to: string) => void = () => {};
   datagrams = 0;
   readonly #seed: string;
   readonly #plan: FaultPlan;
-  readonly #inhabitants = new Map<string, Inhabitant>();
+  readonly #nodes = new Map<string, UdpNode>();
 
   constructor(seed: string, plan: FaultPlan = NO_FAULTS) {
     this.#seed = seed;
     this.#plan = plan;
   }
 
-  /** Begins a life; the one before it hears nothing any more. */
-  join(name: string, options: JoinOptions = {}): Inhabitant {
+  /** Starts a new generation of a node, closing the previous one. */
+  join(name: string, options: JoinOptions = {}): UdpNode {
     const { generation = "1", retry } = options;
     const keys = new Keyring(options.keys);
-    this.#inhabitants.get(name)?.endpoint.close();
+    this.#nodes.get(name)?.endpoint.close();
     const id = robotId(name);
     const random = seededRandom(`${this.#seed}:${name}:${generation}`);
     const { timers } = this;
     const medium = new FaultyTransport({
-      inner: this.#air(id),
+      inner: this.#rawTransport(id),
       plan: this.#plan,
       seed: `${this.#seed}:${name}:${generation}`,
       sharedSeed: this.#seed,
       timers,
       startedAtMs: 0,
     });
-    const received: Inhabitant["received"] = [];
-    const met: PeerInfo[] = [];
+    const received: UdpNode["received"] = [];
+    const peers: PeerInfo[] = [];
     const endpoint = new Endpoint({
       self: id,
       generation,
@@ -89,37 +89,37 @@ export class UdpWorld {
           received.push({ bytes, from });
           options.onMessage?.();
         },
-        lost: (_to, count) => void (inhabitant.lost += count),
+        lost: (_to, count) => void (node.lost += count),
       },
-      met: (peer) => void met.push(peer),
+      onPeer: (peer) => void peers.push(peer),
     });
-    const inhabitant: Inhabitant = { id, endpoint, keys, medium, received, met, lost: 0 };
-    this.#inhabitants.set(name, inhabitant);
-    medium.setRobots([...this.#inhabitants.keys()].sort());
-    return inhabitant;
+    const node: UdpNode = { id, endpoint, keys, medium, received, peers, lost: 0 };
+    this.#nodes.set(name, node);
+    medium.setRobots([...this.#nodes.keys()].sort());
+    return node;
   }
 
-  /** Nothing goes wrong any more. */
+  /** Removes all faults. */
   heal(): void {
-    for (const { medium } of this.#inhabitants.values()) medium.setPlan(NO_FAULTS);
+    for (const { medium } of this.#nodes.values()) medium.setPlan(NO_FAULTS);
   }
 
-  #air(self: RobotId): Transport {
+  #rawTransport(self: RobotId): Transport {
     return {
       self,
       start: () => Promise.resolve(),
       send: (to, bytes) => {
         this.datagrams += 1;
         if (bytes.length > DATAGRAM_BYTES_MAX)
-          throw new Error(`sent ${bytes.length} bytes at once`);
+          throw new Error(`datagram exceeds the size limit: ${bytes.length} bytes`);
         const datagram = new Uint8Array(bytes);
         this.sniff(datagram, self, to);
         this.timers.after(LATENCY_MS, () => {
-          this.#inhabitants.get(to)?.endpoint.receive(datagram, self);
+          this.#nodes.get(to)?.endpoint.receive(datagram, self);
         });
         return Promise.resolve();
       },
-      forget: () => Promise.resolve(),
+      discard: () => Promise.resolve(),
       close: () => Promise.resolve(),
     };
   }

@@ -1,5 +1,5 @@
 /**
- * States of types that number their updates, for tests of strategies.
+ * Versioned CRDT fixtures for strategy tests.
  *
  * @module
  */
@@ -9,10 +9,10 @@ import { Reconcilable } from "../../robots/reconcile/reconcilable.ts";
 
 export const CONTENT = new Uint8Array(24);
 
-/** Names of four characters. */
+/** Eight four-character origin names. */
 export const ORIGINS = Array.from({ length: 8 }, (_, i) => `r${String(i).padStart(3, "0")}`);
 
-/** Logs of writers that all have written so many events. */
+/** Creates one log per origin, each with `events` events. */
 export function writers(events: number, origins: readonly string[] = ORIGINS): EventLog[] {
   return origins.map((origin) => {
     const log = new EventLog(origin);
@@ -21,8 +21,8 @@ export function writers(events: number, origins: readonly string[] = ORIGINS): E
   });
 }
 
-/** A log of `node` that has heard the first `counts[i]` events of each writer. */
-export function heardOf(
+/** Creates a log that has received the first `counts[i]` events of each writer. */
+export function partialLog(
   node: string,
   logs: readonly EventLog[],
   counts: readonly number[],
@@ -34,7 +34,7 @@ export function heardOf(
   return new Reconcilable(log);
 }
 
-/** A map of `node` with `keys` keys of its own, each set `times` times. */
+/** Creates a map with `keys` keys, each written `times` times by `node`. */
 export function mapOf(node: string, keys: number, times = 2): KvMap {
   const map = new KvMap(node);
   for (let time = 0; time < times; time++) {
@@ -43,11 +43,11 @@ export function mapOf(node: string, keys: number, times = 2): KvMap {
   return map;
 }
 
-/** A map with a write between any two that are still there. */
-export function holed(node: string, keys: number): KvMap {
+/** Creates a map with a superseded version before each stored write. */
+export function mapWithGaps(node: string, keys: number): KvMap {
   const map = new KvMap(node);
   for (let i = 0; i < keys; i++) {
-    map.set("again and again", CONTENT, 1000);
+    map.set("overwritten key", CONTENT, 1000);
     map.set(`${i}`, CONTENT, 1000);
   }
   return map;

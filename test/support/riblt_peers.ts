@@ -1,5 +1,5 @@
 /**
- * Places with a set and one side of a conversation by riblt.
+ * Test peers that each hold a set and a rateless IBLT (riblt) sync session.
  *
  * @module
  */
@@ -15,44 +15,44 @@ import {
 
 export const LIMITS: Limits = { messageBytesMax: 65_536, burstMessagesMax: BURST_MESSAGES_MAX };
 
-/** A set that can also forget, as some types do. */
-class ForgetfulSet extends GSet {
-  forget(element: string): void {
+/** A set that can also drop entries, as garbage-collected CRDTs do. */
+class PrunableSet extends GSet {
+  prune(element: string): void {
     this.drop(element);
   }
 }
 
-export class Place {
-  readonly set = new ForgetfulSet();
+export class RibltPeer {
+  readonly set = new PrunableSet();
   readonly state: Reconcilable;
-  readonly side: SyncSession;
+  readonly session: SyncSession;
 
   constructor(elements: Iterable<string>, limits = LIMITS) {
     for (const element of elements) this.set.add(element);
     this.state = new Reconcilable(this.set);
-    this.side = riblt.createSession(this.state, limits);
+    this.session = riblt.createSession(this.state, limits);
   }
 
-  holdsSameAs(other: Place): boolean {
+  hasSameEntries(other: RibltPeer): boolean {
     return equalIds(this.state.index.digest, other.state.index.digest);
   }
 }
 
-export function named(prefix: string, count: number): string[] {
+export function numberedStrings(prefix: string, count: number): string[] {
   return Array.from({ length: count }, (_, i) => `${prefix} ${i}`);
 }
 
-/** Two places that hold `common` entries both, and `a` and `b` of their own. */
-export function places(
+/** Creates two peers with `common` shared entries, plus `a` and `b` unique entries respectively. */
+export function createPeerPair(
   common: number,
   a: number,
   b: number,
   limits = LIMITS,
   seed = "",
-): [Place, Place] {
-  const both = named("both", common);
+): [RibltPeer, RibltPeer] {
+  const both = numberedStrings("both", common);
   return [
-    new Place([...both, ...named(`a${seed}`, a)], limits),
-    new Place([...both, ...named(`b${seed}`, b)], limits),
+    new RibltPeer([...both, ...numberedStrings(`a${seed}`, a)], limits),
+    new RibltPeer([...both, ...numberedStrings(`b${seed}`, b)], limits),
   ];
 }

@@ -1,6 +1,6 @@
 /**
- * Goal: what the docs claim and a machine can check is true: links, commands, options, variables,
- * scripts, examples.
+ * Tests the documentation against the code: links, commands, options, environment variables,
+ * scripts and examples.
  */
 import { execFile } from "node:child_process";
 import { existsSync, globSync, readFileSync, writeFileSync } from "node:fs";
@@ -10,13 +10,13 @@ import { beforeAll, describe, expect, it } from "vitest";
 
 import { describeRule } from "../robots/faults/describe.ts";
 import { examplePlan } from "./support/example_plan.ts";
-import { examplesOf, plain } from "./support/examples.ts";
+import { examplesOf, normalizeOutput } from "./support/examples.ts";
 import { tempDirectory } from "./support/hearsay.ts";
 import { anchorsOf, codeOf, commandLinesOf, flagsOf, linksOf } from "./support/markdown.ts";
 
 const ROOT = join(import.meta.dirname, "..");
 
-/** An example is a few lines: it starts Node and is done. */
+/** Timeout for running one example. */
 const EXAMPLE_MS_MAX = 120_000;
 
 const pages = globSync(["*.md", "bench/*.md", "docs/**/*.md"], { cwd: ROOT });
@@ -27,12 +27,12 @@ async function helpOf(...command: string[]): Promise<string> {
   return (await promisify(execFile)(process.execPath, args)).stdout;
 }
 
-/** The names in a list of commands, which ends with an empty line: examples come behind it. */
+/** Returns the names in a command list, stopping at the blank line before the examples. */
 function commandsIn(help: string): string[] {
   return [...help.split("\n\n")[0]!.matchAll(/^ {2}([a-z]+) /gm)].map(([, name]) => name!);
 }
 
-/** The list of commands in a help, if it has one. */
+/** Returns the help text after "Commands:", or an empty string. */
 function listIn(help: string): string {
   return help.split("Commands:")[1] ?? "";
 }
@@ -48,7 +48,7 @@ function read(path: string): string {
 describe.each(pages)("%s", (page) => {
   const text = read(page);
 
-  it("links only to what is there", () => {
+  it("has no broken links", () => {
     const broken = linksOf(text).filter((link) => {
       if (/^[a-z]+:/.test(link)) return false;
       const [path = "", anchor] = link.split("#");
@@ -59,60 +59,68 @@ describe.each(pages)("%s", (page) => {
     expect(broken).toEqual([]);
   });
 
-  it("names scripts of package.json that are there", () => {
+  it("mentions only source paths that exist", () => {
+    const paths =
+      text.match(
+        /(?<=`)(?:apps|bench|bin|cli|coordinator|proto|robots|test|tools)\/[\w./]*(?=`)/g,
+      ) ?? [];
+    expect(paths.filter((path) => !existsSync(join(ROOT, path)))).toEqual([]);
+  });
+
+  it("mentions only scripts defined in package.json", () => {
     const { scripts } = JSON.parse(read("package.json")) as { scripts: Record<string, string> };
-    const named = [...text.matchAll(/npm run ([a-z:]+)/g)].map(([, name]) => name!);
+    const named = [...text.matchAll(/npm run ([a-z\d:]+)/g)].map(([, name]) => name!);
     expect(named.filter((name) => !(name in scripts))).toEqual([]);
   });
 
-  it("names variables of the environment that the program reads", () => {
+  it("mentions only environment variables that the program reads", () => {
     const sources = globSync(["{robots,coordinator,apps,cli}/**/*.ts", "bin/*.mjs"], { cwd: ROOT })
       .map(read)
       .join();
-    const compose = read("docker-compose.yml");
+    const compose = read("docker-compose.yml") + read("docker-compose.remote.yml");
     const named = new Set(text.match(/\bHEARSAY_[A-Z_]*[A-Z]\b/g));
     const unknown = [...named].filter((name) => {
       if (sources.includes(name) || compose.includes(name)) return false;
       const option = name.replace("HEARSAY_", "--").toLowerCase().replaceAll("_", "-");
       return !sources.includes(`knob("${option} `) && !sources.includes(`"${option} `);
     });
-    // The pattern of all of them.
+    // The docs use HEARSAY_SOME_NAME as a placeholder.
     expect(unknown.filter((name) => name !== "HEARSAY_SOME_NAME")).toEqual([]);
   });
 });
 
-describe("the command line", () => {
-  /** The flags of each command and of those below it, as their own help gives them. */
+describe("CLI documentation", () => {
+  /** Flags of each command and its subcommands, parsed from `--help`. */
   const flags = new Map<string, string[]>();
 
   beforeAll(async () => {
     const names = commandsIn(listIn(await helpOf()));
     const helps = await Promise.all(names.map((name) => helpOf(name)));
     for (const [i, name] of names.entries()) {
-      const below = await Promise.all(
+      const subcommandHelps = await Promise.all(
         commandsIn(listIn(helps[i]!)).map((each) => helpOf(name, each)),
       );
-      flags.set(name, [helps[i]!, ...below].flatMap(optionsIn));
+      flags.set(name, [helps[i]!, ...subcommandHelps].flatMap(optionsIn));
     }
   });
 
-  it("has the commands that it should", () => {
+  it("lists the core commands in --help", () => {
     expect([...flags.keys()]).toEqual(
       expect.arrayContaining(["run", "robot", "host", "status", "inspect", "faults", "kill"]),
     );
     expect(flags.get("run")).toContain("--robots");
   });
 
-  it.each(pages)("has every command and flag that %s calls", (page) => {
-    const wrong = commandLinesOf(codeOf(read(page))).filter(({ command, flags: given }) => {
-      if (command === undefined) return given.some((flag) => !/^--(help|version)$/.test(flag));
+  it.each(pages)("uses only existing commands and flags in %s", (page) => {
+    const wrong = commandLinesOf(codeOf(read(page))).filter(({ command, flags: used }) => {
+      if (command === undefined) return used.some((flag) => !/^--(help|version)$/.test(flag));
       const known = flags.get(command);
-      return known === undefined || given.some((flag) => !known.includes(flag));
+      return known === undefined || used.some((flag) => !known.includes(flag));
     });
     expect(wrong).toEqual([]);
   });
 
-  it("has every option of the tables in docs/", () => {
+  it("lists only existing options in the option tables", () => {
     const all = new Set([...flags.values()].flat());
     const rows = ["docs/run.md", "docs/simulate.md"].flatMap(
       (page) => read(page).match(/^\|.*`--[a-z].*$/gm) ?? [],
@@ -122,7 +130,7 @@ describe("the command line", () => {
     expect(named.filter((flag) => !all.has(flag))).toEqual([]);
   });
 
-  it("is told of whole: every command in the README, every option of run in its page", () => {
+  it("covers every command in the README and every run option in docs/run.md", () => {
     for (const name of flags.keys()) expect(read("README.md")).toContain(`hearsay ${name}`);
     const named = new Set(flagsOf(read("docs/run.md").replaceAll(/[`,|]/g, " ")));
     const missing = flags.get("run")!.filter((flag) => !named.has(flag));
@@ -136,22 +144,25 @@ describe("examples in doc comments", () => {
     examplesOf(join(ROOT, path), read(path)).map((example) => [path, example] as const),
   );
 
-  it("are there", () => {
+  it("finds at least one example", () => {
     expect(examples.length).toBeGreaterThan(0);
   });
 
-  it.each(examples)("of %s run and print what they say", async (_path, { code, prints }) => {
-    const file = join(tempDirectory(), "example.ts");
-    writeFileSync(file, code);
-    const options = { cwd: ROOT, timeout: EXAMPLE_MS_MAX };
-    const { stdout } = await promisify(execFile)(process.execPath, [file], options);
-    expect(plain(stdout)).toBe(plain(prints));
-    expect(prints).not.toBe("");
-  });
+  it.each(examples)(
+    "runs the example in %s and gets the documented output",
+    async (_path, { code, prints }) => {
+      const file = join(tempDirectory(), "example.ts");
+      writeFileSync(file, code);
+      const options = { cwd: ROOT, timeout: EXAMPLE_MS_MAX };
+      const { stdout } = await promisify(execFile)(process.execPath, [file], options);
+      expect(normalizeOutput(stdout)).toBe(normalizeOutput(prints));
+      expect(prints).not.toBe("");
+    },
+  );
 });
 
-describe("how docs are read", () => {
-  it("finds links outside code, and anchors as GitHub makes them", () => {
+describe("documentation parsers", () => {
+  it("extracts links outside code and generates GitHub-style anchors", () => {
     const text = '# A `b` c!\n[x](a.md#b) `[y](z)`\n```\n[q](r)\n# no\n```\n![i](p.svg "t")\n';
     expect(linksOf(text)).toEqual(["a.md#b", "p.svg"]);
     expect(anchorsOf(text)).toEqual(["a-b-c"]);
@@ -170,7 +181,7 @@ describe("how docs are read", () => {
       "```",
     ].join("\n");
     const calls = commandLinesOf(codeOf(text));
-    expect(calls.map(({ command, flags: given }) => [command, given])).toEqual([
+    expect(calls.map(({ command, flags: used }) => [command, used])).toEqual([
       ["run", ["--robots", "--loss"]],
       ["run", ["--a", "--b"]],
       [undefined, ["--version"]],
@@ -179,7 +190,7 @@ describe("how docs are read", () => {
     ]);
   });
 
-  it("finds examples and what they should print", () => {
+  it("extracts examples and their expected output", () => {
     const source =
       '/**\n * @example\n * ```ts\n * import { x } from "./x.ts";\n * console.log(x); // 1\n * ```\n */\n';
     const [example, ...more] = examplesOf("/a/b.ts", source);
@@ -189,7 +200,7 @@ describe("how docs are read", () => {
   });
 });
 
-it("docs/faults.md shows the example of each kind of fault", () => {
+it("docs/faults.md shows an example of every fault kind", () => {
   const rows = read("docs/faults.md").match(/^\| `.*$/gm);
   const examples = examplePlan().rules.map(
     (rule) => `| \`${rule.kind}\` | \`${JSON.stringify(rule)}\` | ${describeRule(rule)} |`,

@@ -1,6 +1,5 @@
 /**
- * What tests of single strategies have in common: two sides that talk again and again, and are held to
- * their limits meanwhile.
+ * Helpers for strategy tests: session pairs, limit checks and fuzzing.
  *
  * @module
  */
@@ -16,103 +15,108 @@ import type {
   SyncSession,
   Strategy,
 } from "../../robots/reconcile/strategy.ts";
-import { type Link, type Talk, talk } from "./talk.ts";
+import { type Link, type ExchangeStats, runExchange } from "./sync_exchange.ts";
 
 export const WIDE: Limits = { messageBytesMax: 64 * 1024, burstMessagesMax: 16 };
 export const NARROW: Limits = { messageBytesMax: 512, burstMessagesMax: 16 };
 
-/** A side whose every answer must be within its limits; `overheard` gets all that it is told. */
-export function heldTo(
+/**
+ * Wraps a session to assert that its output is within `limits`. Incoming messages are appended to
+ * `captured`.
+ */
+function withLimitChecks(
   limits: Limits,
-  side: SyncSession,
-  overheard: Uint8Array[] = [],
+  session: SyncSession,
+  captured: Uint8Array[] = [],
 ): SyncSession {
-  const must = (messages: readonly Uint8Array[]): void => {
+  const check = (messages: readonly Uint8Array[]): void => {
     expect(messages.length).toBeLessThanOrEqual(limits.burstMessagesMax);
     for (const { length } of messages) expect(length).toBeLessThanOrEqual(limits.messageBytesMax);
   };
   return {
     begin(nowMs) {
-      const messages = side.begin(nowMs);
-      must(messages);
+      const messages = session.begin(nowMs);
+      check(messages);
       return messages;
     },
     receive(message, nowMs) {
-      overheard.push(message);
-      const heard = side.receive(message, nowMs);
-      if (heard.kind === "accepted") must(heard.replies);
-      return heard;
+      captured.push(message);
+      const result = session.receive(message, nowMs);
+      if (result.kind === "accepted") check(result.replies);
+      return result;
     },
   };
 }
 
-/** Two sides of one strategy. */
-export function sidesOf(
+/** Creates a limit-checked session for each of two states. */
+export function createSessionPair(
   strategy: Strategy,
   a: Reconcilable,
   b: Reconcilable,
   limits: Limits,
-  overheard: Uint8Array[] = [],
+  captured: Uint8Array[] = [],
 ): [SyncSession, SyncSession] {
-  const side = (state: Reconcilable): SyncSession =>
-    heldTo(limits, strategy.createSession(state, limits), overheard);
-  return [side(a), side(b)];
+  const session = (state: Reconcilable): SyncSession =>
+    withLimitChecks(limits, strategy.createSession(state, limits), captured);
+  return [session(a), session(b)];
 }
 
 export function areEqual(a: Reconcilable, b: Reconcilable): boolean {
   return equalStates(a.entries, b.entries);
 }
 
-/** How many conversations it takes until both are equal; they must be after `conversationsMax`. */
-export function conversationsUntilEqual(
+/** Returns the number of exchanges needed to converge. Throws after `exchangesMax` exchanges. */
+export function syncUntilEqual(
   [a, b]: readonly [Reconcilable, Reconcilable],
   [left, right]: readonly [SyncSession, SyncSession],
   link: Link,
-  conversationsMax: number,
+  exchangesMax: number,
 ): number {
-  for (let times = 0; times <= conversationsMax; times++) {
+  for (let times = 0; times <= exchangesMax; times++) {
     if (a.index.count === b.index.count && areEqual(a, b)) return times;
-    talk(left, right, link);
+    runExchange(left, right, link);
   }
-  throw new Error(`still different after ${conversationsMax} conversations`);
+  throw new Error(`states did not converge after ${exchangesMax} exchanges`);
 }
 
-/** One conversation of equal states: it must be one message. Returns its bytes. */
+/** Asserts that an exchange between equal states takes one message, and returns its size. */
 export function idleBytes(strategy: Strategy, a: Reconcilable, b: Reconcilable): number {
-  const [left, right] = sidesOf(strategy, a, b, WIDE);
-  const idle: Talk = talk(left, right);
-  expect(idle).toMatchObject({ messages: 1, legs: 1, refusals: [] });
+  const [left, right] = createSessionPair(strategy, a, b, WIDE);
+  const idle: ExchangeStats = runExchange(left, right);
+  expect(idle).toMatchObject({ messages: 1, hops: 1, refusals: [] });
   return idle.bytes;
 }
 
-/** Tells a side things it should not be told: it must answer or refuse, and be as it was if it refuses. */
-export function mustWithstand(
+/**
+ * Delivers invalid messages and asserts that the state changes only if new entries are reported.
+ */
+export function receiveAndCheckAll(
   strategy: Strategy,
   state: Reconcilable,
   messages: Iterable<Uint8Array>,
   limits: Limits,
 ): ReceiveResult["kind"][] {
-  const side = heldTo(limits, strategy.createSession(state, limits));
+  const session = withLimitChecks(limits, strategy.createSession(state, limits));
   const { index } = state;
   let before = encodeState(state.entries);
   const kinds = Array.from(messages, (message) => {
     const { count, digest } = index;
-    const heard = side.receive(message, 0);
-    if (heard.kind === "refused") expect({ count, digest }).toEqual(markOf(index));
-    else if (heard.items > 0) before = encodeState(state.entries);
-    return heard.kind;
+    const result = session.receive(message, 0);
+    if (result.kind === "refused") expect({ count, digest }).toEqual(copyDigest(index));
+    else if (result.items > 0) before = encodeState(state.entries);
+    return result.kind;
   });
-  // The index says so; and it does not miss anything.
+  // The checks above rely on the index, so verify the actual state too.
   expect(equalBytes(encodeState(state.entries), before)).toBe(true);
   return kinds;
 }
 
-function markOf({ count, digest }: StateDigest): StateDigest {
+function copyDigest({ count, digest }: StateDigest): StateDigest {
   return { count, digest };
 }
 
-/** Random bytes, and what real messages become when they are cut, or have a bit flipped. */
-export function* spoiledOf(
+/** Yields random messages, and truncated or bit-flipped copies of real messages. */
+export function* fuzzMessages(
   messages: readonly Uint8Array[],
   code: number,
   random: Random,

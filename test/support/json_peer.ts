@@ -1,6 +1,6 @@
 /**
- * A game server that keeps players as `/state` shows them and gossips nothing but that: its whole state, to a peer
- * at random. Written from the lines that tell of such servers, and from no code of this project.
+ * Minimal game server that periodically posts its full state, in the `/state` format, to a random
+ * peer. It follows the description of the reference server and shares no code with this project.
  *
  * @module
  */
@@ -11,12 +11,12 @@ import { onTestFinished } from "vitest";
 
 type State = Record<string, { score: number; timestamp: number }>;
 
-export interface PlainPeer {
+export interface TestJsonPeer {
   readonly address: string;
   readonly state: State;
 }
 
-export async function startPlainPeer(peers: string[], intervalMs: number): Promise<PlainPeer> {
+export async function startJsonPeer(peers: string[], intervalMs: number): Promise<TestJsonPeer> {
   const state: State = {};
   const server = createServer(async (request, response) => {
     let body = "";
@@ -25,9 +25,9 @@ export async function startPlainPeer(peers: string[], intervalMs: number): Promi
       response.writeHead(400).end();
       return;
     }
-    for (const [id, theirs] of Object.entries(JSON.parse(body) as State)) {
-      const mine = state[id];
-      if (mine === undefined || theirs.timestamp > mine.timestamp) state[id] = theirs;
+    for (const [id, remote] of Object.entries(JSON.parse(body) as State)) {
+      const local = state[id];
+      if (local === undefined || remote.timestamp > local.timestamp) state[id] = remote;
     }
     response.end();
   });

@@ -1,5 +1,5 @@
 /**
- * A person who chats at a real terminal, and reads what is on the screen.
+ * Drives `hearsay chat` in a pseudoterminal and reads its screen.
  *
  * @module
  */
@@ -8,13 +8,13 @@ import { onTestFinished } from "vitest";
 
 import { eventually } from "./eventually.ts";
 import { inTerminal, type PseudoTerminal } from "./pseudo_terminal.ts";
-import { Screen } from "./screen.ts";
+import { Screen } from "../../tools/screen.ts";
 
 const SHIM = join(import.meta.dirname, "../../bin/hearsay.mjs");
 const COLUMNS = 90;
 const ROWS = 40;
 
-export class ChatPerson {
+export class ChatUser {
   readonly terminal: PseudoTerminal;
   readonly #screen = new Screen(COLUMNS, ROWS);
   #read = 0;
@@ -31,8 +31,8 @@ export class ChatPerson {
     return this.#screen.lines;
   }
 
-  /** What was said, without times. */
-  get talk(): readonly string[] {
+  /** The conversation on screen, without timestamps. */
+  get transcript(): readonly string[] {
     return this.lines.flatMap((line) => /^ \d\d:\d\d:\d\d {2}(.*)/.exec(line)?.slice(1) ?? []);
   }
 
@@ -40,7 +40,7 @@ export class ChatPerson {
     this.terminal.type(`${line}\r`);
   }
 
-  async sees(text: string): Promise<void> {
+  async waitFor(text: string): Promise<void> {
     await eventually(() => this.lines.some((line) => line.includes(text)));
   }
 }

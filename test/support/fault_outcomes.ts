@@ -1,0 +1,70 @@
+/**
+ * Helpers that send messages through a fault injector and inspect the outcomes.
+ *
+ * @module
+ */
+import type { FaultPlan, Rule } from "../../robots/faults/plan.ts";
+import {
+  type Copy,
+  type MessageOutcome,
+  FaultInjector,
+} from "../../robots/faults/fault_injector.ts";
+
+/** The payload of every test message. */
+export const BYTES = Uint8Array.from({ length: 32 }, (_, i) => i);
+
+/** A test message. */
+export interface TestMessage {
+  readonly from: string;
+  readonly to: string;
+  readonly atMs: number;
+  readonly carriesUpdate?: boolean;
+}
+
+/** Returns the outcomes of `traffic` under `plan`, using a new injector. */
+export function applyPlan(
+  plan: FaultPlan,
+  seed: string,
+  traffic: readonly TestMessage[],
+  robots?: readonly string[],
+): MessageOutcome[] {
+  const injector = new FaultInjector(plan, seed, robots);
+  return traffic.map(({ from, to, atMs, carriesUpdate }) =>
+    injector.decide(from, to, atMs, BYTES, carriesUpdate),
+  );
+}
+
+/** Returns the outcomes of `count` messages from a to b. */
+export function series(count: number, ...rules: Rule[]): MessageOutcome[] {
+  const sent = { from: "a", to: "b", atMs: 0 };
+  return applyPlan(
+    { rules },
+    "7",
+    Array.from({ length: count }, () => sent),
+  );
+}
+
+/** Returns the outcome of a single message. Intended for rules that always fire. */
+export function singleOutcome(...rules: Rule[]): MessageOutcome {
+  return series(1, ...rules)[0]!;
+}
+
+/** Returns the copies that are delivered. */
+export function copiesOf(outcome: MessageOutcome): readonly Copy[] {
+  if (outcome.kind === "pass") return [{ delayMs: 0, bytes: undefined, toSender: false }];
+  return outcome.kind === "deliver" ? outcome.copies : [];
+}
+
+/** Returns the delay of each message's first copy, in milliseconds. */
+export function delaysOf(outcomes: readonly MessageOutcome[]): number[] {
+  return outcomes.map((outcome) => copiesOf(outcome)[0]!.delayMs);
+}
+
+/** Returns whether each message was dropped. */
+export function lostOf(outcomes: readonly MessageOutcome[]): boolean[] {
+  return outcomes.map(({ kind }) => kind === "drop");
+}
+
+export function mean(values: readonly number[]): number {
+  return values.reduce((sum, value) => sum + value, 0) / values.length;
+}
