@@ -1,13 +1,13 @@
 /**
- * A counter that all nodes share, as a system of the simulated world (docs/systems.md). Each node
- * counts its own additions and sends its counts to the others. Unless it writes them to its disk
- * before it answers, additions are lost when it dies.
+ * A replicated counter for the simulator (docs/systems.md). Each node counts its own additions and
+ * gossips all counts to its peers. Unless a node persists its count before replying, a crash can
+ * lose additions.
  *
  * @module
  */
 import type { Invariant, System, SystemNode } from "hearsay/simulation";
 
-/** By node. */
+/** Number of additions by node ID. */
 type Counts = Readonly<Record<string, number>>;
 
 interface Counter extends SystemNode<Counts, "add"> {
@@ -16,7 +16,7 @@ interface Counter extends SystemNode<Counts, "add"> {
 
 const GOSSIP_MS = 100;
 
-export function counterSystem(writesDown: boolean): System<Counts, "add", Counter> {
+export function counterSystem(persists: boolean): System<Counts, "add", Counter> {
   return {
     create({ id, ids, disk, after, send }) {
       const counts = new Map(ids.map((node) => [node, 0]));
@@ -29,13 +29,13 @@ export function counterSystem(writesDown: boolean): System<Counts, "add", Counte
       gossip();
       return {
         counts,
-        receive(theirs) {
-          for (const [node, count] of Object.entries(theirs))
+        receive(remote) {
+          for (const [node, count] of Object.entries(remote))
             counts.set(node, Math.max(count, counts.get(node)!));
         },
         operate() {
           counts.set(id, counts.get(id)! + 1);
-          if (writesDown) disk.write("own", [String(counts.get(id))]);
+          if (persists) disk.write("own", [String(counts.get(id))]);
           return counts.get(id);
         },
       };
@@ -53,14 +53,14 @@ function everyAdditionCounts(): Invariant<Counter, "add"> {
   let added = 0;
   return {
     name: "every_addition_counts",
-    operated: () => void (added += 1),
-    ended: ([first]) => {
+    afterOperation: () => void (added += 1),
+    atEnd: ([first]) => {
       const value = [...first!.node.counts.values()].reduce((sum, count) => sum + count, 0);
       if (value === added) return undefined;
-      return `the value must be ${added}, one for each addition: it is ${value}`;
+      return `value must be ${added} (the number of additions), got ${value}`;
     },
   };
 }
 
-/** With the bug; `counterSystem(true)` is correct. */
+/** The default export is deliberately buggy; `counterSystem(true)` is correct. */
 export default counterSystem(false);
