@@ -1,5 +1,6 @@
 /**
- * Commands from users and the nemesis to the processes of a run.
+ * Control commands (kill, pause and resume) that users and the fault injector send to a run's
+ * processes.
  *
  * @module
  */
@@ -26,9 +27,16 @@ export interface ControlCommand {
    * @default 0
    */
   readonly forMs?: number;
-  /** Whether hosts must permanently delete their copies of the robot's share. @default false */
+  /**
+   * Whether hosts must permanently delete their copies of the robot's share of the secret.
+   *
+   * @default false
+   */
   readonly forget?: boolean;
-  /** Description of the fault rule that caused the command. The executing process reports it. */
+  /**
+   * Description of the fault rule that triggered the command. The process that executes the command
+   * reports this text in an event.
+   */
   readonly reason?: string;
 }
 
@@ -65,7 +73,7 @@ export class ControlReader {
     const last = this.#lastId;
     this.#lastId = newest;
     if (last === undefined || last === newest) return [];
-    const rows = await this.#redis.xrange(this.#keys.control, `(${last}`, "+");
+    const rows = await this.#redis.xrange(this.#keys.control, `(${last}`, newest);
     return rows.flatMap(([, fields]) => parseCommand(fields) ?? []);
   }
 }

@@ -23,7 +23,7 @@ async function fixture() {
   return { redis, keys, kill, reader: new ControlReader(redis, keys) };
 }
 
-test("returns each command sent after the first read once and in order", async () => {
+test("returns commands in order and exactly once, skipping those sent before the first read", async () => {
   const { kill, reader } = await fixture();
   await kill("early");
   expect(await reader.read()).toEqual([]);
@@ -91,4 +91,12 @@ test("keeps reading commands after Redis loses its data", async () => {
   expect(await reader.read()).toEqual([]);
   await kill("r2");
   expect(await reader.read()).toEqual([{ command: "kill", robot: "r2" }]);
+});
+
+test("returns a command only once if it arrives during a read", async () => {
+  const { kill, reader } = await fixture();
+  await reader.read();
+  await kill("r1");
+  const [first] = await Promise.all([reader.read(), kill("r2")]);
+  expect([...first, ...(await reader.read())].map(({ robot }) => robot)).toEqual(["r1", "r2"]);
 });
