@@ -124,7 +124,7 @@ async function frames(browser: Browser, url: string): Promise<number> {
   const { page } = await openWatched(browser);
   await page.goto(url);
   if (url.startsWith(PLAYGROUND)) await page.evaluate(waitForTextScript("#trace"));
-  const perSecond = (await page.evaluate(COUNT_FRAMES)) as number;
+  const perSecond = await page.evaluate<number>(COUNT_FRAMES);
   await page.close();
   return perSecond;
 }
@@ -133,7 +133,7 @@ async function scrub(browser: Browser, url: string): Promise<number> {
   const { page } = await openWatched(browser);
   await page.goto(url);
   await page.evaluate(waitForTextScript("#window"));
-  const took = (await page.evaluate(SCRUB)) as number[];
+  const took = await page.evaluate<number[]>(SCRUB);
   await page.close();
   return median(took);
 }

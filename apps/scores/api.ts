@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { ReadableStream as NodeReadableStream } from "node:stream/web";
 import { setImmediate } from "node:timers/promises";
 import type { HttpBindings } from "@hono/node-server";
 import { RESPONSE_ALREADY_SENT } from "@hono/node-server/utils/response";
@@ -175,11 +176,12 @@ function addLeaderboardRoute(app: Hono, api: Api): void {
     const limit = parseCount(parameter(c, "limit"), "limit", PAGE_PLAYERS, PAGE_PLAYERS_MAX);
     const around = parameter(c, "around");
     const search = parameter(c, "search")?.toLowerCase() ?? "";
-    // Center the page on the player, but keep it full at either end of the ranking.
+    // Center the page on the player, but shift it near the top or bottom of the ranking so that it
+    // is still full.
     const middle =
       around === undefined ? 0 : board.rankOf(requirePlayer(api, around)) - Math.trunc(limit / 2);
     const first = Math.max(0, Math.min(middle, board.size - limit));
-    // Ranks can change while the search yields, so a player may be visited twice.
+    // Ranks can change while the search yields to the event loop, so a player may be visited twice.
     const found = new Set<string>();
     let players = board.from(first);
     for (let scanned = 1; found.size < limit; scanned++) {
@@ -287,5 +289,7 @@ function limitBody(maxSize: number): MiddlewareHandler {
 }
 
 function streamOf(chunks: Iterable<string>): ReadableStream {
-  return ReadableStream.from(chunks).pipeThrough(new TextEncoderStream());
+  // The DOM types do not declare `ReadableStream.from` yet.
+  const stream = NodeReadableStream.from(chunks) as ReadableStream<string>;
+  return stream.pipeThrough(new TextEncoderStream());
 }

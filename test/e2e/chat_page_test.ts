@@ -1,6 +1,6 @@
 /**
- * Tests that `hearsay chat watch` shows the same conversation as two terminals, and each one's
- * missing messages.
+ * Tests that `hearsay chat watch` shows the same conversation as two chat terminals, and which
+ * messages each participant is missing.
  */
 import { describe, expect, test } from "vitest";
 
@@ -30,7 +30,7 @@ describe.skipIf(noPseudoTerminal())(`hearsay chat watch (${noPseudoTerminal()})`
       await page.goto(/live at (\S+)/.exec(watching.stdout())![1]!);
       const headerText = (): Promise<string | null> => page.textContent("#timelines thead");
       await eventually(async () => /aliceonline.*bobonline/.test((await headerText())!));
-      // Wait until every participant has reported its holdings in a probe.
+      // Wait until every participant has reported which messages it has received.
       await eventually(
         async () => (await page.evaluate(`document.querySelector(".delivery.unknown")`)) === null,
       );
@@ -43,13 +43,13 @@ describe.skipIf(noPseudoTerminal())(`hearsay chat watch (${noPseudoTerminal()})`
       await eventually(async () => /bob(unreachable, )?missing [34]/.test((await headerText())!));
       bob.type("/heal");
       await eventually(() => [alice, bob].every((person) => person.transcript.length === 9));
-      await eventually(async () => ((await page.evaluate(TRANSCRIPT)) as unknown[]).length === 9);
+      await eventually(async () => (await page.evaluate<unknown[]>(TRANSCRIPT)).length === 9);
       await eventually(async () => /aliceonline.*bobonline/.test((await headerText())!));
       await Promise.all([alice, bob].map((person) => person.waitFor("stable: no known gaps")));
       await eventually(async () =>
         (await page.textContent("#summary"))!.startsWith("No known gaps"),
       );
-      const transcript = ((await page.evaluate(TRANSCRIPT)) as string[][]).map((cells) =>
+      const transcript = (await page.evaluate<string[][]>(TRANSCRIPT)).map((cells) =>
         cells.join(" "),
       );
       for (const person of [alice, bob])

@@ -14,9 +14,9 @@ export interface Axis {
   readonly min: number;
   readonly max: number;
   readonly ticks: readonly number[];
-  /** @default "linear" */
+  /** Type of scale. @default "linear" */
   readonly scale?: "linear" | "log";
-  /** @default String */
+  /** Formats a tick label. @default String */
   readonly tickFormat?: (tick: number) => string;
 }
 
@@ -48,7 +48,7 @@ export interface Chart {
 
 const PANEL = { width: 400, height: 300, margin: 34, marginLeft: 56, marginBottom: 46 };
 const LEGEND_HEIGHT = 54;
-/** Estimated, because text cannot be measured without a browser. */
+/** Estimated width of a character in pixels, because text cannot be measured without a browser. */
 const CHARACTER_WIDTH = 6.6;
 
 const LIGHT = "#bc4c00 #0969da #1a7f37 #8250df #bf3989 #9a6700 #57606a #cf222e".split(" ");
@@ -78,7 +78,7 @@ function themeCss(text: string, background: string, palette: readonly string[]):
 }
 
 function renderAt(x: number, y: number, options: Plot.PlotOptions): string {
-  const { document } = parseHTML("<html></html>") as { document: never };
+  const { document } = parseHTML("<html></html>");
   const svg = String(Plot.plot({ ...options, document }))
     // Plot's style sheet is meant for embedding in HTML.
     .replace(/<style>[^]*?<\/style>/, "")
@@ -105,7 +105,7 @@ function panelOptions({ title, x, y, series }: Panel): Plot.PlotOptions {
 }
 
 function axisOptions({ label, tickFormat = String }: Axis): Plot.AxisOptions {
-  // With Plot's `tickFormat` option instead of `text`, logarithmic axes omit some labels.
+  // Use `text` rather than Plot's `tickFormat` option, which omits some labels on logarithmic axes.
   return { label, text: tickFormat, labelAnchor: "center", labelArrow: false };
 }
 
@@ -116,7 +116,9 @@ function seriesMark(style: Style, points: Series["points"], color?: number): Plo
   return Plot.line(points, { ...options, strokeDasharray: style === "dashed" ? "4 5" : "none" });
 }
 
-/** Builds the legend from marks, because Plot's built-in swatch legends are HTML. */
+/**
+ * Draws the legend as a plot of its own, because Plot's built-in legends are HTML rather than SVG.
+ */
 function legendOptions({ colors, styles }: Chart, width: number): Plot.PlotOptions {
   const pixels = { type: "identity", axis: null } as const;
   const swatches = colors.map((label, color) => ["line", label, color] as const);

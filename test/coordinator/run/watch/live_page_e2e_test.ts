@@ -40,14 +40,14 @@ it("shows the waiting, live, stale and disconnected states", async () => {
   }
 });
 
-/** Age of the simulated run. */
-const LONG_MS = 250_000;
+/** How long the simulated run has been active. */
+const RUN_AGE_MS = 250_000;
 
-/** More messages than the server retains. */
-const MANY = 200_000;
+/** A message count that exceeds the server's history limit. */
+const MESSAGE_COUNT = 200_000;
 
-it("keeps following the live position when the server trims its history or restarts", async () => {
-  const startedAtMs = monotonicNowMs() - LONG_MS;
+it("keeps showing the latest events when the server trims its history or restarts", async () => {
+  const startedAtMs = monotonicNowMs() - RUN_AGE_MS;
   const start = async (port: number): Promise<{ live: LiveRun; server: PageServer }> => {
     const feed = new LiveFeed();
     const live = new LiveRun({ feed, title: "a run", names: ["a"], startedAtMs, facts: noFacts });
@@ -60,17 +60,17 @@ it("keeps following the live position when the server trims its history or resta
     const { page } = await openWatched(browser);
     await page.goto(first.server.url);
     const now = (): Promise<number> =>
-      page.evaluate("Number(axis.getAttribute('aria-valuenow'))") as Promise<number>;
+      page.evaluate<number>("Number(axis.getAttribute('aria-valuenow'))");
     await eventually(async () => (await now()) > 249);
     await page.evaluate(
       "lowest = Infinity; new MutationObserver(() => lowest = Math.min(lowest, axis.getAttribute('aria-valuenow'))).observe(axis, { attributes: true })",
     );
-    const messageIds = Array.from({ length: MANY }, (_, i) => `a-${i}`);
+    const messageIds = Array.from({ length: MESSAGE_COUNT }, (_, i) => `a-${i}`);
     const passages = messageIds.map(() => ({ peer: 1, agoMs: 0, hasUpdate: false }));
     const atMs = monotonicNowMs();
     const sent = { kind: "sent" as const, robot: "a", atMs, messageIds, passages, peers: ["b"] };
     first.live.onEvent({ kind: "started", robot: "a", atMs });
-    first.live.onEvent({ ...sent, count: MANY });
+    first.live.onEvent({ ...sent, count: MESSAGE_COUNT });
     const rings = (): Promise<string | null> => page.textContent("#rings");
     await eventually(async () => /before 2\d\d s was discarded$/.test((await rings())!));
     expect(await rings()).toContain("1 of 1 are up");
@@ -84,7 +84,7 @@ it("keeps following the live position when the server trims its history or resta
     await eventually(async () => !(await page.textContent("#status"))!.startsWith("Disconnected"));
     await eventually(async () => {
       const behind = "axis.getAttribute('aria-valuemax') - axis.getAttribute('aria-valuenow')";
-      return ((await page.evaluate(behind)) as number) < 1;
+      return (await page.evaluate<number>(behind)) < 1;
     });
     expect(await rings()).not.toContain("discarded");
     expect(await page.evaluate("lowest")).toBeGreaterThan(249);
