@@ -1,5 +1,6 @@
 /**
- * The robots' transport stack: Redis Streams behind a fault layer with no rules.
+ * Opens the same transport stack that robots use: Redis Streams, wrapped in a fault injection layer
+ * with no faults configured.
  *
  * @module
  */

@@ -9,9 +9,12 @@ export interface BenchContext {
   readonly redisUrl: string;
   /** PID of the Redis server, for measuring its CPU usage. */
   readonly redisPid: number;
-  /** Runs fewer, shorter rounds as a smoke test. The results are not reliable. */
+  /**
+   * Whether to take fewer and shorter measurements, as a smoke test. The results are then
+   * unreliable.
+   */
   readonly quick: boolean;
-  /** Shows the current step. */
+  /** Reports which step of the benchmark is running. */
   readonly progress: (step: string) => void;
 }
 
@@ -48,13 +51,13 @@ export interface Row {
     | "seeds/min"
     | "thousand/s"
     | "frames/s";
-  /** Minimum and maximum across rounds. */
+  /** Minimum and maximum of `value` across the measurement rounds. */
   readonly range?: readonly [number, number];
-  /** Omitted for informational rows. */
+  /** Performance target that `value` must meet. Omitted for results that are only informational. */
   readonly target?: Target;
 }
 
-/** Returns whether the row meets its target, or `undefined` if it has no target. */
+/** Returns whether a benchmark result meets its target, or `undefined` if it has no target. */
 export function meetsTarget({ value, target }: Row): boolean | undefined {
   if (target === undefined) return undefined;
   return target.direction === "at least" ? value >= target.limit : value <= target.limit;

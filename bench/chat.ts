@@ -1,6 +1,6 @@
 /**
- * Benchmarks chat moderation against the bare matcher library, and storage of 100,000 messages
- * against JSON Lines.
+ * Benchmarks chat moderation and storage. Moderation is compared with calling the word-matching
+ * library directly, and storing 100,000 messages is compared with a JSON Lines file.
  *
  * @module
  */
@@ -41,7 +41,7 @@ const TEXTS = [
   "It looks good to me, thanks! I shall try it on the train to Scunthorpe tomorrow morning.",
   "Привет, как дела?",
   "see you at 7:45 👋🏽",
-  "label a load of sh1t that was",
+  "what a load of sh1t that was",
   "¿Alguien tiene un minuto para mirar esto? No encuentro el error en la última versión.",
 ];
 
@@ -80,7 +80,7 @@ async function moderation({ quick, progress }: BenchContext): Promise<Row> {
 }
 
 async function storage({ quick, progress }: BenchContext): Promise<Row[]> {
-  // Avoid /tmp, which may be a tmpfs.
+  // Avoid /tmp, which may be an in-memory file system and would hide the cost of disk writes.
   const directory = mkdtempSync(join(import.meta.dirname, "bench-chat-"));
   const lines = join(directory, "lines");
   const events = Array.from({ length: MESSAGES }, (_, i) => messageOf(i));
@@ -146,7 +146,7 @@ function search(events: Iterable<ChatEvent>): void {
   expectCount(count, 1);
 }
 
-/** Measures how long it takes to rebuild all projections at an arbitrary past message. */
+/** Measures how long it takes to rebuild the chat's state as of an arbitrary earlier message. */
 function rewindRow(events: readonly ChatEvent[], count: number): Row {
   const conversation = new Conversation();
   for (const event of events) conversation.receive(event, 0);

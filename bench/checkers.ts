@@ -12,7 +12,7 @@ import { median, range } from "../tools/statistics.ts";
 
 const OPERATIONS = 10_000;
 const OPERATIONS_MS_MAX = 100;
-/** Number of seeds per history shape, excluding one warm-up seed. */
+/** Number of random histories measured per configuration, not counting one warm-up history. */
 const SEEDS = 7;
 
 const TRANSACTIONS = 1_000_000;
@@ -78,7 +78,7 @@ async function registerRow(register: RegisterShape, quick: boolean): Promise<Row
   const values = unique ? "unique values" : "five values";
   const checkMs = replies.map((reply) => reply.checkMs);
   return {
-    label: `register, ${operations} operations, ${values}, ${infoRate * 100} % info, ${fault}`,
+    label: `register, ${operations} operations, ${values}, ${infoRate * 100}% info, ${fault}`,
     ...againstParsing(replies),
     value: median(checkMs),
     range: range(checkMs),

@@ -11,7 +11,7 @@ const CLIENTS = 10;
 /** Number of distinct values when writes are not unique. */
 const FEW_VALUES = 5;
 
-/** Maelstrom's defaults. */
+/** These workload parameters match Maelstrom's defaults. */
 const ACTIVE_KEYS = 10;
 const WRITES_PER_KEY = 16;
 const MICROS_MAX = 4;
@@ -37,7 +37,9 @@ export function registerHistory(shape: RegisterShape, seed: string): HistoryEven
     process,
     f: "",
     argument: null as Json,
-    /** Undefined until the operation takes effect, or if it fails. */
+    /**
+     * The result is undefined until the operation takes effect, and stays undefined if it fails.
+     */
     result: undefined as Json | undefined,
     step: 0,
   }));

@@ -12,7 +12,7 @@ import { engineMessage, robotsJson, robotsProtobuf } from "./codec_robots.ts";
 import { interleave, ratio } from "./rounds.ts";
 import { median } from "../tools/statistics.ts";
 
-/** Messages per round (about 100 ms). */
+/** Number of messages per measurement round, chosen so that a round takes about 100 ms. */
 const MESSAGES = 60_000;
 
 /** Number of words in the secret, which gives a 64-byte bitset. */
@@ -20,7 +20,7 @@ const WORDS = 512;
 
 const SUMMARY_WORDS = [64, 512, 4096, 100_000];
 
-/** Target for the size of a summary, excluding its bitset. */
+/** Target size of an encoded summary message in bytes, not counting its bitset. */
 const SUMMARY_OVERHEAD_BYTES = 20;
 
 export const codec: Benchmark = {

@@ -20,7 +20,7 @@ const ROOT = join(import.meta.dirname, "..");
 const DAY_MS = 86_400_000;
 
 /** Timeout for starting 100 robots on a busy machine. */
-const START_MS_MAX = 60_000;
+const START_TIMEOUT_MS = 60_000;
 
 /** Time allowed for convergence after the last robot starts. */
 const SETTLE_MS = 3000;
@@ -31,7 +31,10 @@ const WATCHED_ROUNDS = 5;
 
 const STOP_MS_MAX = 10_000;
 
-/** Runs `robots` robots at 10 Hz and measures their steady-state CPU usage. */
+/**
+ * Runs the given number of robots at ten gossip rounds per second and measures their steady-state
+ * CPU usage.
+ */
 export async function fullRunRows(robots: number, context: BenchContext): Promise<Row[]> {
   const { redisUrl, redisPid, progress } = context;
   progress(`full run with ${robots} robots`);
@@ -53,7 +56,7 @@ export async function fullRunRows(robots: number, context: BenchContext): Promis
   try {
     await whenReady(redis);
     const store = new RunStore(redis, run);
-    const deadlineMs = performance.now() + START_MS_MAX;
+    const deadlineMs = performance.now() + START_TIMEOUT_MS;
     let roster = await store.roster();
     while (roster.size < robots && performance.now() < deadlineMs) {
       await sleep(200);
@@ -84,7 +87,7 @@ export async function fullRunRows(robots: number, context: BenchContext): Promis
     return [
       {
         label: `${robots} robots: CPU overhead of the live page`,
-        ours: `${median(costs).toFixed(1)} %`,
+        ours: `${median(costs).toFixed(1)}%`,
         baseline: "",
         value: median(costs),
         unit: "%",
@@ -93,14 +96,14 @@ export async function fullRunRows(robots: number, context: BenchContext): Promis
       },
       {
         label: `${robots} robots: full run CPU, % of one core`,
-        ours: `${Math.round(total)} %`,
+        ours: `${Math.round(total)}%`,
         baseline: "",
         value: total,
         unit: "%",
       },
       {
-        label: `  of which robots ${Math.round(inRobots)} %, Redis ${Math.round(inRedis)} %, host`,
-        ours: `${Math.round(host)} %`,
+        label: `  of which robots ${Math.round(inRobots)}%, Redis ${Math.round(inRedis)}%, host`,
+        ours: `${Math.round(host)}%`,
         baseline: "",
         value: host,
         unit: "%",

@@ -20,9 +20,9 @@ import { interleave, ratio } from "./rounds.ts";
 import { median, quantile } from "../tools/statistics.ts";
 
 /** Timeout that keeps a lost message from hanging the benchmark. */
-const TRIP_MS_MAX = 10_000;
+const ROUND_TRIP_TIMEOUT_MS = 10_000;
 
-/** Round trips per round (100 to 200 ms in total). */
+/** Number of round trips per measurement, which takes 100 to 200 ms in total. */
 const ROUND_TRIPS = 1000;
 
 export const hop: Benchmark = {
@@ -106,7 +106,7 @@ async function trips(from: Transport, to: Transport): Promise<() => Promise<void
     const message = payloadMessage(seq, payload);
     const label = { id: messageId(message), kind: "update" };
     void from.send(RECEIVER, encodeMessage(message, bytesCodec), { label });
-    await withDeadline(promise, TRIP_MS_MAX, "waiting for a message");
+    await withDeadline(promise, ROUND_TRIP_TIMEOUT_MS, "waiting for a message");
   };
 }
 
@@ -116,7 +116,15 @@ function bareTrips(writing: Redis, reading: Redis): () => Promise<unknown> {
   const payload = Buffer.alloc(PAYLOAD_BYTES, 7);
   let lastId = "0-0";
   return async () => {
-    const read = reading.xread("COUNT", 512, "BLOCK", TRIP_MS_MAX, "STREAMS", key, lastId);
+    const read = reading.xread(
+      "COUNT",
+      512,
+      "BLOCK",
+      ROUND_TRIP_TIMEOUT_MS,
+      "STREAMS",
+      key,
+      lastId,
+    );
     void writing.xadd(key, "*", "body", payload);
     const [[, entries]] = (await read) as [[string, [string, string[]][]]];
     lastId = entries.at(-1)![0];

@@ -35,7 +35,7 @@ export const journal: Benchmark = {
 };
 
 async function run({ quick, progress }: BenchContext): Promise<Row[]> {
-  // Avoid /tmp, which may be a tmpfs.
+  // Avoid /tmp, which may be an in-memory file system and would hide the cost of disk writes.
   const directory = mkdtempSync(join(import.meta.dirname, "bench-journal-"));
   const lines = join(directory, "lines");
   try {

@@ -46,7 +46,7 @@ const BENCHMARKS: readonly Benchmark[] = [
 ];
 
 /** Overall timeout. A full run takes about 20 minutes. */
-const BENCH_MS_MAX = 3_600_000;
+const BENCH_TIMEOUT_MS = 3_600_000;
 
 const HELP = `npm run bench [-- [--json] [--quick] [NAME …]]
 
@@ -108,9 +108,9 @@ function parseOptions(args: string[]): Options {
 
 async function measure({ benchmarks, json, quick }: Options): Promise<void> {
   const limit = setTimeout(() => {
-    process.stderr.write(`bench: timed out after ${BENCH_MS_MAX / 1000} s\n`);
+    process.stderr.write(`bench: timed out after ${BENCH_TIMEOUT_MS / 1000} s\n`);
     process.exit(1);
-  }, BENCH_MS_MAX).unref();
+  }, BENCH_TIMEOUT_MS).unref();
   // Exit explicitly so that the "exit" handlers run and kill all child processes.
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(signal, () => process.exit(1));
   const redis = await findRedis({
@@ -159,7 +159,7 @@ function asJson(machine: string, quick: boolean, results: { name: string; rows: 
   return { machine, quick, benchmarks };
 }
 
-/** Shows the current step on a terminal. */
+/** Returns a function that displays the running benchmark step if the output is a terminal. */
 function progressLine(name: string): (step: string) => void {
   return (step) => {
     if (!process.stderr.isTTY) return;

@@ -9,12 +9,12 @@ import { loadRows } from "./mesh_load.ts";
 import { type Cost, healingMs, measureIdle, visibleMs, measureWrites } from "./mesh_measures.ts";
 import { median, quantile, range } from "../tools/statistics.ts";
 
-/** Cluster size and packet loss rate that the targets assume. */
+/** Cluster size and packet loss rate for which the performance targets are defined. */
 const NODES = 5;
 const LOSS = 0.3;
 
 /** Number of partition-and-heal trials. */
-const HEALINGS = 3;
+const PARTITION_TRIALS = 3;
 
 export const mesh: Benchmark = {
   name: "mesh",
@@ -46,13 +46,13 @@ async function latencyRows({ quick, progress }: BenchContext): Promise<Row[]> {
   progress("partitions");
   const [firstMs, fullMs] = await measureBoth(LOSS, (options) => healingMs(options, 200));
   const healedS = [firstMs / 1000];
-  const healings = quick ? 1 : HEALINGS;
+  const healings = quick ? 1 : PARTITION_TRIALS;
   while (healedS.length < healings)
     healedS.push((await healingMs({ name: "mesh", size: NODES, loss: LOSS }, 200)) / 1000);
   return [
     ...[0.5, 0.99].map((p): Row => {
       return {
-        label: `write replicated to ${NODES} nodes, ${100 * LOSS} % loss, p${100 * p}`,
+        label: `write replicated to ${NODES} nodes, ${100 * LOSS}% loss, p${100 * p}`,
         ours: `${Math.round(quantile(ours, p))} ms`,
         baseline: `${(quantile(full, p) / 1000).toFixed(1)} s full state`,
         value: quantile(ours, p) / 1000,
@@ -61,7 +61,7 @@ async function latencyRows({ quick, progress }: BenchContext): Promise<Row[]> {
       };
     }),
     {
-      label: `convergence after a partition, ${100 * LOSS} % loss`,
+      label: `convergence after a partition, ${100 * LOSS}% loss`,
       ours: `${median(healedS).toFixed(1)} s`,
       baseline: `${(fullMs / 1000).toFixed(1)} s full state`,
       value: median(healedS),
@@ -91,8 +91,8 @@ async function trafficRows({ quick, progress }: BenchContext): Promise<Row[]> {
     },
     {
       label: "  CPU, % of one core",
-      ours: `${percentOf(ours).toFixed(2)} %`,
-      baseline: `${percentOf(full).toFixed(2)} % full state`,
+      ours: `${percentOf(ours).toFixed(2)}%`,
+      baseline: `${percentOf(full).toFixed(2)}% full state`,
       value: percentOf(ours),
       unit: "%",
       target: atMost(1),

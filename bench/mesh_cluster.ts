@@ -61,7 +61,7 @@ export class MeshCluster {
   }
 
   /**
-   * Runs `action`, then waits until every node has `keys` keys.
+   * Runs `action`, then waits until every node has the given number of keys.
    *
    * @returns The times at which membership and data converged.
    */
@@ -90,7 +90,9 @@ export class MeshCluster {
     return nodes[0]!.map((_, key) => Math.max(...nodes.map((times) => times[key]!)));
   }
 
-  /** Partitions the first `first` nodes from the rest. Pass 0 to heal the partition. */
+  /**
+   * Partitions the nodes whose index is below `first` from the rest. Pass 0 to heal the partition.
+   */
   async partition(first: number): Promise<void> {
     await this.#broadcast((_, node) => {
       const isOtherSide = (__: string, i: number): boolean => node < first !== i < first;

@@ -53,7 +53,10 @@ const openFullState: OpenNode = async ({ id, ids, addresses }, wire, changed) =>
   };
 };
 
-/** Counts suspect peers as present, because refuting a suspicion emits no event. */
+/**
+ * Treats peers that are suspected of having failed as present, because no event is emitted when
+ * such a peer turns out to be alive.
+ */
 function isPresent({ status }: MeshPeer): boolean {
   return status === "alive" || status === "suspect";
 }

@@ -15,7 +15,7 @@ import { interleave, ratio } from "./rounds.ts";
 import { median, range } from "../tools/statistics.ts";
 
 /** Number of existing nodes when a new node joins. */
-const HOLDERS = 4;
+const EXISTING_NODES = 4;
 
 const LARGE = { count: 10_000, valueBytes: 1000 };
 const SMALL = { count: 100_000, valueBytes: 20 };
@@ -30,7 +30,7 @@ export async function loadRows(context: BenchContext): Promise<Row[]> {
   let nodesMs = 0;
   const joinSeconds = async (name: MeshContenderName): Promise<number> => {
     const { count, valueBytes } = LARGE;
-    const measured = await measureJoin({ name, size: HOLDERS + 1 }, count, valueBytes);
+    const measured = await measureJoin({ name, size: EXISTING_NODES + 1 }, count, valueBytes);
     if (name === "mesh") nodesMs = Math.max(nodesMs, measured.nodesMs);
     return measured.keysMs / 1000;
   };
@@ -106,7 +106,7 @@ async function manyWrites({ quick, progress }: BenchContext): Promise<Row[]> {
   const count = WRITES / (quick ? 10 : 1);
   const bytes = { mesh: 0, yjs: 0 };
   const perSecond = async (name: "mesh" | "yjs"): Promise<number> => {
-    const { sentBytes, forMs } = await measureWrites({ name, size: HOLDERS + 1 }, count, 0);
+    const { sentBytes, forMs } = await measureWrites({ name, size: EXISTING_NODES + 1 }, count, 0);
     bytes[name] = sentBytes / count;
     return (1000 * count) / forMs;
   };
@@ -116,7 +116,7 @@ async function manyWrites({ quick, progress }: BenchContext): Promise<Row[]> {
   });
   return [
     {
-      label: `${count} writes replicated across ${HOLDERS + 1} nodes`,
+      label: `${count} writes replicated across ${EXISTING_NODES + 1} nodes`,
       ours: `${(median(rates.ours) / 1000).toFixed(1)} k/s`,
       baseline: `${(median(rates.yjs) / 1000).toFixed(1)} k/s Yjs`,
       ...ratio(rates.ours, rates.yjs),

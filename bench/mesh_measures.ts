@@ -87,7 +87,7 @@ export interface JoinResult {
   readonly nodesMs: number;
   readonly keysMs: number;
   readonly cost: Cost;
-  /** PSS of the new node after the sync. */
+  /** Memory usage (proportional set size) of the new node after the initial sync. */
   readonly memoryMb: number;
   /** Cost of one additional write per node. */
   readonly write: Cost;

@@ -20,7 +20,7 @@ export interface BenchNode {
   readonly size: number;
   has(key: string): boolean;
   set(key: string, value: string): void;
-  /** Returns whether the node has discovered at least `others` peers. */
+  /** Returns whether the node has discovered at least the given number of peers. */
   hasPeers(others: number): boolean;
 }
 

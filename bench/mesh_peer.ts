@@ -28,7 +28,10 @@ export type MeshRequest =
   | ({ readonly do: "write" } & Writes)
   /** Starts recording the arrival times of the first `count` keys. */
   | { readonly do: "watch"; readonly count: number }
-  /** Sets the node count (including this node) and key count that `wait` waits for. */
+  /**
+   * Sets the number of nodes (including this one) and keys that must be present before a `wait`
+   * request completes.
+   */
   | { readonly do: "expect"; readonly nodes: number; readonly keys: number }
   | { readonly do: "wait" }
   | { readonly do: "partition"; readonly from: readonly string[] }
@@ -45,7 +48,7 @@ export interface MeshReply {
   readonly sentBytes?: number;
 }
 
-/** The condition that a `wait` request waits for. */
+/** Condition that must be met before a `wait` request completes. */
 interface Expectation extends PromiseWithResolvers<MeshReply> {
   readonly nodes: number;
   readonly keys: number;
@@ -104,7 +107,10 @@ async function write({ first, count, valueBytes, everyMs }: Writes): Promise<num
   return timesMs;
 }
 
-/** Records newly arrived keys and resolves the pending expectation if it is met. */
+/**
+ * Records the arrival times of new keys and completes the pending `wait` request if its condition
+ * is met.
+ */
 function checkProgress(): void {
   // Change events can fire while the node is still opening.
   if (node === undefined) return;

@@ -1,5 +1,5 @@
 /**
- * Benchmark child processes, which are killed when the parent exits.
+ * Manages the child processes used by benchmarks and kills them when the parent exits.
  *
  * @module
  */
@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { withDeadline } from "../robots/platform/deadline.ts";
 
 /** Default request timeout, long enough for a busy machine. */
-const REQUEST_MS_MAX = 60_000;
+const REQUEST_TIMEOUT_MS = 60_000;
 
 /** Running child processes, to be killed on exit. */
 const children = new Set<ChildProcess>();
@@ -43,7 +43,7 @@ export class Peer {
   }
 
   /** Sends a request and waits for the reply. Only one request may be pending at a time. */
-  request<Reply>(request: object, timeoutMs: number = REQUEST_MS_MAX): Promise<Reply> {
+  request<Reply>(request: object, timeoutMs: number = REQUEST_TIMEOUT_MS): Promise<Reply> {
     const { promise, resolve, reject } = Promise.withResolvers<Reply>();
     this.#process.once("message", (reply) => resolve(reply as Reply));
     void this.#exited.then(() => reject(new Error(`benchmark process ${this.pid} exited`)));

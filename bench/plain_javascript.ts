@@ -56,7 +56,7 @@ function withoutWarnings(work: () => void): void {
   const listeners = process.listeners("warning");
   process.removeAllListeners("warning");
   work();
-  // The warning arrives in the next turn of the event loop.
+  // Restore the listeners later, because the warning is emitted asynchronously.
   setImmediate(() => {
     for (const listener of listeners) process.on("warning", listener);
   });

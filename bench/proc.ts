@@ -10,7 +10,8 @@ const TICK_MS = 10;
 
 /** Returns the total user and system CPU time of `pid`, in milliseconds. */
 export function cpuMs(pid: number): number {
-  // Skip the parenthesized command name, which may contain spaces. Index 0 is then field 3.
+  // Skip the parenthesized command name, which may contain spaces. `fields[0]` is then field 3 as
+  // numbered in proc(5).
   const fields = read(`/proc/${pid}/stat`).split(") ").at(-1)!.split(" ");
   return (Number(fields[11]) + Number(fields[12])) * TICK_MS;
 }

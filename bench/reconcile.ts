@@ -1,6 +1,6 @@
 /**
- * Benchmarks set reconciliation: bytes and round trips per strategy against the lower bound for
- * 64-bit IDs, and RIBLT encoding time.
+ * Benchmarks set reconciliation. Compares each strategy's bytes and round trips with the
+ * theoretical minimum for 64-bit IDs, and measures the encoding time of the rateless IBLT (RIBLT).
  *
  * @module
  */
@@ -22,13 +22,21 @@ import { symbolsFor } from "../robots/reconcile/riblt.ts";
 import { atLeast, atMost, type BenchContext, type Benchmark, type Row } from "./benchmark.ts";
 import { median, range } from "../tools/statistics.ts";
 
-/** The RIBLT targets apply only with at least this many differences. */
+/**
+ * The performance targets for RIBLT apply only when the sets differ in at least this many entries.
+ */
 const TARGET_DIFFERENCES_MIN = 100;
-/** Per-origin overhead allowed for the delta strategy, in addition to 10% of the missing bytes. */
+/**
+ * Bytes of overhead that the delta strategy may send for each node that wrote entries, on top of a
+ * 10% allowance on the size of the missing data.
+ */
 const ORIGIN_BYTES = 16;
 const MISSING_SHARE_MAX = 1.1;
 const FLOORS_MAX = 2.5;
-/** Set size at which the target against Merkle applies. Smaller trees are cheap to send in full. */
+/**
+ * Set size at which RIBLT is required to send less data than the Merkle tree strategy. Smaller
+ * trees are cheap to send in full.
+ */
 const BELOW_MERKLE_ENTRIES = 1_000_000;
 const BELOW_MERKLE = 10;
 const ENCODE_ENTRIES = 1_000_000;

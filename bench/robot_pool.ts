@@ -1,6 +1,6 @@
 /**
- * Runs real robot processes without a host. They tick on local timers, and the run stays open
- * throughout the measurement.
+ * Runs real robot processes without a supervising host. The robots gossip on local timers, and the
+ * run stays active throughout the measurement.
  *
  * @module
  */
@@ -27,7 +27,7 @@ export interface Program {
 }
 
 /** Startup timeout per robot, allowing for 100 robots on one machine. */
-const START_MS_MAX = 30_000;
+const START_TIMEOUT_MS = 30_000;
 
 const DAY_MS = 86_400_000;
 
@@ -79,7 +79,10 @@ export class RobotPool {
     });
   }
 
-  /** Starts the robot in slot `index` and returns the milliseconds until its first inbox read. */
+  /**
+   * Starts the robot with the given index and returns how many milliseconds pass before it first
+   * reads its inbox.
+   */
   async start(program: Program, index: number): Promise<number> {
     const robot = slotName(index);
     const { promise: ready, resolve } = Promise.withResolvers<number>();
@@ -101,7 +104,11 @@ export class RobotPool {
       stdio: ["ignore", "ignore", "inherit", "ipc"],
     });
     this.#children.add(child);
-    const readyAtMs = await withDeadline(ready, START_MS_MAX, `starting ${program.args.at(-1)}`);
+    const readyAtMs = await withDeadline(
+      ready,
+      START_TIMEOUT_MS,
+      `starting ${program.args.at(-1)}`,
+    );
     this.#waiting.delete(robot);
     return readyAtMs - spawnedAtMs;
   }

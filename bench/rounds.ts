@@ -5,7 +5,7 @@
  */
 import { median, range } from "../tools/statistics.ts";
 
-/** Takes one sample from a contender, in a unit chosen by the benchmark. */
+/** Takes one measurement of an implementation, in a unit chosen by the benchmark. */
 export type Measure = () => number | Promise<number>;
 
 export type Rounds<Name extends string> = Readonly<Record<Name, readonly number[]>>;
@@ -34,8 +34,8 @@ export async function interleave<Name extends string>(
 }
 
 /**
- * Returns the median and range of per-round ratios to the baseline, which cancels drift between
- * rounds.
+ * Divides each measurement by the baseline from the same round and returns the median and range of
+ * the ratios. This cancels out changes in machine speed between rounds.
  */
 export function ratio(
   ours: readonly number[],

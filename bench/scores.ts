@@ -22,7 +22,7 @@ const PLAYERS = 100_000;
 const LOSS = 0.3;
 
 /** Timeout after which an update is considered lost. */
-const CHANGE_MS_MAX = 30_000;
+const REPLICATION_TIMEOUT_MS = 30_000;
 
 export const scores: Benchmark = {
   name: "scores",
@@ -96,10 +96,10 @@ async function pageRow(peer: Peer, count: number): Promise<Row> {
 async function delays({ quick, progress }: BenchContext): Promise<Row[]> {
   const rows: Row[] = [];
   for (const loss of [0, LOSS]) {
-    progress(`three nodes, ${100 * loss} % loss`);
+    progress(`three nodes, ${100 * loss}% loss`);
     const delaysMs = await measureReplication(loss, quick ? 30 : 300);
     rows.push({
-      label: `update replicated to both peers, ${100 * loss} % loss, p99`,
+      label: `update replicated to both peers, ${100 * loss}% loss, p99`,
       ours: `${Math.round(quantile(delaysMs, 0.99))} ms`,
       baseline: `${Math.round(median(delaysMs))} ms p50`,
       value: quantile(delaysMs, 0.99),
@@ -141,7 +141,7 @@ async function measureReplication(loss: number, count: number): Promise<number[]
         }),
     );
     await fetch(`${first.url}update?playerId=eve&score=${i}`, { method: "POST" });
-    await withDeadline(Promise.all(arrived), CHANGE_MS_MAX, "replicating an update");
+    await withDeadline(Promise.all(arrived), REPLICATION_TIMEOUT_MS, "replicating an update");
     delaysMs.push(performance.now() - startedMs);
   }
   await Promise.all(nodes.map((node) => node.close()));

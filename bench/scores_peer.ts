@@ -33,7 +33,10 @@ serve(async ({ pages }: ScoresRequest): Promise<ScoresReply> => {
   return name === "scores" ? openScores() : openHono();
 });
 
-/** Times each page as the best of three attempts, to exclude preemption by other processes. */
+/**
+ * Times each leaderboard page request three times and keeps the fastest, to exclude delays caused
+ * by other processes.
+ */
 async function timesOf(pages: number): Promise<number[]> {
   const timesMs: number[] = [];
   for (let i = 0; i < pages; i++) {

@@ -90,7 +90,7 @@ export async function trafficRows({ quick, progress }: BenchContext): Promise<Ro
 
   progress("catch-up after a partition");
   pair.isPartitioned = true;
-  // Mirror the writes in the node's storage format to compute their size.
+  // Apply the same writes to a separate map in order to measure their encoded size.
   const missing = new KvMap(generationName({ id: "node1", generation: Date.now() }));
   const count = WRITES_PER_SECOND * (quick ? 10 : 60);
   for (let i = 0; i < count; i++) {
@@ -106,7 +106,8 @@ export async function trafficRows({ quick, progress }: BenchContext): Promise<Ro
     (sum, key) => sum + missing.entry(key)!.length,
     0,
   );
-  const catchUpRatio = pair.bytes / missingBytes;
+  const catchUpBytes = pair.bytes;
+  const catchUpRatio = catchUpBytes / missingBytes;
   await pair.close();
   return [
     {
@@ -119,7 +120,7 @@ export async function trafficRows({ quick, progress }: BenchContext): Promise<Ro
     },
     {
       label: `catch-up traffic after ${count} missed writes`,
-      ours: `${(pair.bytes / 1000).toFixed(1)} kB`,
+      ours: `${(catchUpBytes / 1000).toFixed(1)} kB`,
       baseline: `${(missingBytes / 1000).toFixed(1)} kB missing`,
       value: catchUpRatio,
       unit: "x",

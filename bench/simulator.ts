@@ -1,6 +1,6 @@
 /**
- * Benchmarks the simulator: event rate against a typed-array baseline, a million robots, the
- * vectorized model, and swarm testing with all checkers.
+ * Benchmarks the simulator. Measures its event rate against a typed-array baseline, and times a run
+ * with a million robots, the vectorized model, and swarm testing with all checkers enabled.
  *
  * @module
  */
@@ -21,10 +21,13 @@ const MILLION = 1_000_000;
 const LARGE_HEAP_ENV = { NODE_OPTIONS: "--max-old-space-size=12000 --max-semi-space-size=64" };
 
 /** Timeout for simulating a million robots on a busy machine. */
-const MILLION_MS_MAX = 240_000;
+const MILLION_ROBOTS_TIMEOUT_MS = 240_000;
 
-/** Number of swarm processes. The target assumes two cores. */
-const SWARMS = 2;
+/**
+ * Number of processes that run randomized simulations in parallel. The performance target assumes
+ * two CPU cores.
+ */
+const SWARM_PROCESSES = 2;
 
 export const simulator: Benchmark = {
   name: "simulator",
@@ -84,8 +87,8 @@ async function vectorRows(quick: boolean, progress: BenchContext["progress"]): P
   const peer = new Peer("simulator_peer.ts", {}, LARGE_HEAP_ENV);
   const losses = [
     { name: "no loss", loss: 0, lossOf: "messages", target: atMost(1) },
-    { name: "30 % of updates lost", loss: 0.3, lossOf: "updates" },
-    { name: "30 % of all messages lost", loss: 0.3, lossOf: "messages" },
+    { name: "30% of updates lost", loss: 0.3, lossOf: "updates" },
+    { name: "30% of all messages lost", loss: 0.3, lossOf: "messages" },
   ] as const;
   try {
     const rows: Row[] = [];
@@ -116,7 +119,7 @@ async function vectorRows(quick: boolean, progress: BenchContext["progress"]): P
 
 async function swarmRows(quick: boolean, progress: BenchContext["progress"]): Promise<Row[]> {
   progress("swarm testing");
-  const peers = Array.from({ length: SWARMS }, () => new Peer("simulator_peer.ts", {}));
+  const peers = Array.from({ length: SWARM_PROCESSES }, () => new Peer("simulator_peer.ts", {}));
   const swarms = (forMs: number): Promise<SimulatorReply[]> =>
     Promise.all(
       peers.map((peer, i) => sendRequest(peer, { do: "swarm", seed: 1 + i * 1e6, forMs })),
@@ -149,7 +152,11 @@ async function millionRows(progress: BenchContext["progress"]): Promise<Row[]> {
   const measure = async (model: "engine" | "ceiling"): Promise<SimulatorReply> => {
     const peer = new Peer("simulator_peer.ts", {}, LARGE_HEAP_ENV);
     try {
-      return await sendRequest(peer, { do: model, robots: MILLION, seed: 1 }, MILLION_MS_MAX);
+      return await sendRequest(
+        peer,
+        { do: model, robots: MILLION, seed: 1 },
+        MILLION_ROBOTS_TIMEOUT_MS,
+      );
     } finally {
       await peer.end();
     }

@@ -18,7 +18,7 @@ export interface CeilingSettings {
 }
 
 export interface CeilingOutcome {
-  /** Number of ticks and deliveries. */
+  /** Number of simulated events (gossip ticks and message deliveries). */
   readonly events: number;
   readonly virtualMs: number;
 }
@@ -65,7 +65,7 @@ export class Ceiling {
   constructor(settings: CeilingSettings) {
     const { robots, words, loss, gossipUs, seed } = settings;
     this.#settings = settings;
-    // Reserve one tick and the three messages of one exchange per robot.
+    // Allocate four events per robot: one gossip tick and the three messages of an exchange.
     const capacity = 4 * robots;
     this.#next = new Int32Array(capacity);
     this.#kinds = new Uint8Array(capacity);
@@ -189,7 +189,7 @@ export class Ceiling {
     return Math.floor((this.#draw() / 2 ** 32) * bound);
   }
 
-  /** 32 random bits (xorshift32, Marsaglia 2003). */
+  /** Returns 32 random bits (xorshift32, Marsaglia 2003). */
   #draw(): number {
     let state = this.#state;
     state ^= state << 13;

@@ -27,16 +27,19 @@ export type SimulatorRequest =
   | { readonly do: "swarm"; readonly seed: number; readonly forMs: number };
 
 export interface SimulatorReply {
-  /** Events, rounds or seeds, depending on the request. */
+  /** Number of events, rounds or seeds that were simulated, depending on the request type. */
   readonly count: number;
   readonly elapsedMs: number;
   /** Peak RSS so far, in megabytes. */
   readonly peakMb: number;
-  /** The first seed with a violation. */
+  /** First seed that caused an invariant violation, if any. */
   readonly violated: number | undefined;
 }
 
-/** Scenario that the targets assume: 64 words, 10% loss and 1 to 10 ms latency. */
+/**
+ * Scenario for which the performance targets are defined: 64 words, 10% message loss and 1 to 10 ms
+ * latency.
+ */
 const SCENARIO: Scenario = {
   ...DEFAULT_SCENARIO,
   words: 64,

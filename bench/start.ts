@@ -22,7 +22,7 @@ const FEW = 12;
 
 const MANY = 100;
 
-/** Number of concurrent starts, matching the host. */
+/** Number of robots started concurrently, the same as in `hearsay host`. */
 const START_CONCURRENCY = 4;
 
 const MANY_GB_MAX = 4;
@@ -113,7 +113,10 @@ async function run({ redisUrl, quick, progress }: BenchContext): Promise<Row[]> 
   }
 }
 
-/** Starts `count` robots, lets them gossip, and returns their mean PSS in megabytes. */
+/**
+ * Starts `count` robots, lets them gossip, and returns their mean memory usage (proportional set
+ * size) in megabytes.
+ */
 async function measureMemory(pool: RobotPool, program: Program, count: number): Promise<number> {
   let next = 0;
   const startSome = async (): Promise<void> => {

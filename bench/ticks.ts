@@ -57,7 +57,7 @@ async function run(context: BenchContext): Promise<Row[]> {
 async function bullmqTicks(peers: readonly Peer[], context: BenchContext): Promise<TickStats> {
   const { redisUrl, redisPid } = context;
   const pending = new Set<Peer>();
-  // Like the host, skip a robot whose previous tick is still pending.
+  // Skip a robot whose previous tick is still pending, as the real host process does.
   const relay = new TickRelay<Peer>((peer) => {
     if (pending.has(peer)) return;
     pending.add(peer);
@@ -146,7 +146,7 @@ function rowsOf(robots: number, ours: readonly TickStats[], timers: readonly Tic
 }
 
 function percent(value: number): string {
-  return `${value.toFixed(1)} %`;
+  return `${value.toFixed(1)}%`;
 }
 
 function medianOf(rounds: readonly TickStats[], metric: keyof TickStats): number {
@@ -156,9 +156,9 @@ function medianOf(rounds: readonly TickStats[], metric: keyof TickStats): number
 interface TickStats {
   /** Percentage of scheduled ticks that were delivered. */
   readonly ratePercent: number;
-  /** Standard deviation of the intervals, as a percentage of the period. */
+  /** Standard deviation of the time between ticks, as a percentage of the configured period. */
   readonly sdPercent: number;
-  /** 99th percentile of the intervals, in periods. */
+  /** 99th percentile of the time between ticks, as a multiple of the configured period. */
   readonly p99Periods: number;
   /** CPU usage of all processes involved, as a percentage of one core. */
   readonly cpuPercent: number;

@@ -12,7 +12,7 @@ import { median } from "../tools/statistics.ts";
 import type { ContenderName } from "./transport_contender.ts";
 import type { TransportPeerSettings, TransportReply, TransportRequest } from "./transport_peer.ts";
 
-/** Messages per round (about 500 ms). */
+/** Number of messages per measurement round, chosen so that a round takes about 500 ms. */
 const MESSAGES: Readonly<Record<ContenderName, number>> = {
   unpacked: 60_000,
   packed: 300_000,

@@ -16,8 +16,11 @@ export type ContenderName = "unpacked" | "packed" | "bare";
 /** XREAD batch size, matching our transport. */
 const READ_ENTRIES = 512;
 
-/** Messages per block. Two blocks are kept in flight so that neither side is idle. */
-const BLOCK_MESSAGES = 2048;
+/**
+ * Number of messages per batch. Two batches are kept in flight so that neither the sender nor the
+ * receiver is idle.
+ */
+const BATCH_MESSAGES = 2048;
 
 export interface Contender {
   /** Sends message number `seq` and resolves once Redis has stored it. */
@@ -39,9 +42,10 @@ export async function sendAll(to: Contender, first: number, count: number): Prom
   const startedAtMs = monotonicNowMs();
   let earlier: Promise<unknown> = Promise.resolve();
   for (let sent = 0; sent < count;) {
-    const blockEnd = Math.min(sent + BLOCK_MESSAGES, count);
+    const blockEnd = Math.min(sent + BATCH_MESSAGES, count);
     let last: Promise<unknown> = Promise.resolve();
-    // All contenders preserve order, so it is enough to await the last message of a block.
+    // All of the transports preserve message order, so it is enough to await the last message of a
+    // batch.
     for (; sent < blockEnd; sent++) last = to.send(first + sent);
     await earlier;
     earlier = last;

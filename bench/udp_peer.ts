@@ -13,7 +13,10 @@ export interface UdpPeerSettings {
   readonly name: UdpContenderName;
 }
 
-/** `wait` returns once `bytes` bytes have arrived or traffic has stopped. */
+/**
+ * Request from the parent process. A `wait` request completes once the expected number of bytes has
+ * arrived or traffic has stopped.
+ */
 export type UdpRequest =
   | { readonly do: "listen" }
   | { readonly do: "wait"; readonly bytes: number }

@@ -24,17 +24,17 @@ const PROGRAM = join(import.meta.dirname, "workbench_node.mjs");
 
 const NODES = ["n0", "n1"];
 
-/** Messages in flight, enough that neither node waits. */
+/** Number of messages kept in flight, chosen so that neither node is ever idle. */
 const WINDOW = 1000;
 
-/** Number of clients, matching the Maelstrom measurement. */
+/** Number of clients. The same number was used to measure the Maelstrom baseline. */
 const CLIENTS = 40;
 
 /** Configured network latency, and the maximum pause between latency probes. */
 const LATENCY_MS = 10;
 const PAUSE_MS = 10;
 
-const REPLY_MS_MAX = 30_000;
+const REPLY_TIMEOUT_MS = 30_000;
 
 /** Maelstrom's results on comparable hardware. */
 const MAELSTROM = { messagesPerS: 11_400, echoesPerS: 5700 };
@@ -143,7 +143,7 @@ class Bench {
     const { promise, resolve } = Promise.withResolvers<Message>();
     this.network.attach(client, { kind: "client", deliver: resolve });
     this.network.send({ src: client, dest: node, body: { ...body, msg_id: 1 } });
-    return withDeadline(promise, REPLY_MS_MAX, `sending ${body.type} to ${node}`);
+    return withDeadline(promise, REPLY_TIMEOUT_MS, `sending ${body.type} to ${node}`);
   }
 
   async stop(): Promise<void> {
@@ -200,7 +200,10 @@ function asLine(src: string, dest: string, body: object): string {
   return `${JSON.stringify({ src, dest, body })}\n`;
 }
 
-/** Echoes per second: each client sends its next request when it gets a reply. */
+/**
+ * Returns the number of echo requests completed per second when each client sends its next request
+ * as soon as it gets a reply.
+ */
 function echoes(ms: number): Promise<number> {
   return withBench(0, async ({ network }) => {
     let answered = 0;

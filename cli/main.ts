@@ -40,7 +40,7 @@ export async function main(args: string[]): Promise<void> {
     if (name.startsWith("HEARSAY_") && value === "") delete process.env[name];
   }
   const program = new Command("hearsay")
-    .description("A laboratory for gossip and anti-entropy.")
+    .description("Run, simulate and test gossip and anti-entropy protocols.")
     .version(VERSION)
     .enablePositionalOptions()
     .helpCommand(false);

@@ -20,7 +20,7 @@ import {
 } from "./process/host_protocol.ts";
 
 /** How long to wait for Redis at startup, so that the robot survives a short outage. */
-const READY_MS_MAX = 30_000;
+const READY_TIMEOUT_MS = 30_000;
 
 async function main(): Promise<number> {
   const settings = JSON.parse(process.env[SETTINGS_VARIABLE] ?? "{}") as ChildSettings;
@@ -29,10 +29,13 @@ async function main(): Promise<number> {
   const commands = connect(redisUrl, { role: "commands", name: `hearsay-${robot}` });
   const blocking = connect(redisUrl, { role: "blocking", name: `hearsay-${robot}-inbox` });
   try {
-    await Promise.all([whenReady(commands, READY_MS_MAX), whenReady(blocking, READY_MS_MAX)]);
+    await Promise.all([
+      whenReady(commands, READY_TIMEOUT_MS),
+      whenReady(blocking, READY_TIMEOUT_MS),
+    ]);
     const { hasShare, out } = settings;
     const options = { robot, generation, hasShare, host, dir, out, blocking, logger };
-    const instance = await retryFor(READY_MS_MAX, () =>
+    const instance = await retryFor(READY_TIMEOUT_MS, () =>
       RobotInstance.load({ ...options, store: new RunStore(commands, run) }),
     );
     process.on("message", ({ command }: ChildCommand) =>

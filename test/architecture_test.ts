@@ -77,7 +77,7 @@ describe("import rules", () => {
     `type X = import("../engine/b.ts").X;`,
     `function f(x: import("../engine/b.ts").X[]) {}`,
     `const x = await import("../engine/b.ts");`,
-  ])("detects an upward import written as %s", (source) => {
+  ])("detects an import from a higher layer written as %s", (source) => {
     expect(check({ "robots/crdt/a.ts": source, "robots/engine/b.ts": "" })).toEqual([
       "robots/crdt/a.ts: must not import robots/engine/b.ts",
     ]);
@@ -119,7 +119,7 @@ describe("import rules", () => {
   it.each([
     ["apps/scores/core", "coordinator/ui"],
     ["coordinator/simulator/invariants", "coordinator/run/policy"],
-  ])("rejects an import by %s of the lower layer %s", (from, to) => {
+  ])("forbids %s from importing %s even though it is a lower layer", (from, to) => {
     expect(allowsImport(from, to)).toBe(false);
   });
 
@@ -128,7 +128,7 @@ describe("import rules", () => {
     expect(check(files)).toEqual(["coordinator/a.ts: must not import coordinator/run/b.ts"]);
   });
 
-  it("allows the wire format only in impure modules at or above the transport layer", () => {
+  it("allows only impure modules in the transport layer or above to import the protobuf code", () => {
     const gen = { "proto/gen/hearsay.js": "" };
     const source = `import { hearsay } from "../../proto/gen/hearsay.js";`;
     expect(check({ ...gen, "robots/engine/a.ts": source })).toEqual([
@@ -221,7 +221,7 @@ describe("pure modules", () => {
     "const x = Math.max(1, Math.imul(2, 3));",
     "class A { process = 1; }",
     'import { performance } from "./clock.ts"; performance();',
-  ])("accepts %s", (source) => {
+  ])("allows a pure module to contain %s", (source) => {
     expect(check({ [path]: source, "robots/engine/clock.ts": "" })).toEqual([]);
   });
 
@@ -239,7 +239,7 @@ describe("pure modules", () => {
     }
   });
 
-  it("accepts pure packages and rejects computed imports", () => {
+  it("allows imports of side-effect-free packages and rejects imports with a computed path", () => {
     expect(check({ [path]: 'import { x } from "pure-rand/generator/x";' })).toEqual([]);
     expect(check({ [path]: "await import(name);" })).toEqual([
       `${path}: a pure module must not compute imports`,
@@ -262,7 +262,7 @@ describe("big-integer JSON rule", () => {
 
 describe("Redis key rule", () => {
   it.each(["`hearsay:${run}:inbox`", '"hearsay:*"', '"{hearsay:demo}"', "f`hearsay:x`"])(
-    "rejects the key literal %s outside keys.ts",
+    "rejects the hard-coded Redis key %s outside keys.ts",
     (text) => {
       expect(check({ "coordinator/a.ts": `const key = ${text};` })).toHaveLength(1);
       expect(check({ "robots/runtime/a.ts": `const key = ${text};` })).toHaveLength(1);
@@ -272,7 +272,7 @@ describe("Redis key rule", () => {
     },
   );
 
-  it("ignores error message prefixes and comments", () => {
+  it("does not mistake error message prefixes or comments for Redis keys", () => {
     const source = "const line = `hearsay: ${reason}`; // hearsay:demo:events";
     expect(check({ "coordinator/a.ts": source })).toEqual([]);
   });
@@ -281,7 +281,7 @@ describe("Redis key rule", () => {
 describe("robot startup rule", () => {
   const program = "robots/main.ts";
 
-  it("rejects a transitive import of a heavy package", () => {
+  it("rejects a transitive import of a package that is slow to load", () => {
     const files = {
       [program]: `import "./process/a.ts";`,
       "robots/process/a.ts": `export { type X } from "./b.ts";`,
@@ -292,7 +292,7 @@ describe("robot startup rule", () => {
     ]);
   });
 
-  it("allows type-only and dynamic imports of heavy packages", () => {
+  it("allows type-only and dynamic imports of packages that are slow to load", () => {
     const files = {
       [program]: `import type { Job } from "bullmq"; import type { A } from "./process/a.ts"; await import("./process/b.ts");`,
       "robots/process/a.ts": `import "commander";`,

@@ -17,7 +17,7 @@ import { anchorsOf, codeOf, commandLinesOf, flagsOf, linksOf } from "./support/m
 const ROOT = join(import.meta.dirname, "..");
 
 /** Timeout for running one example. */
-const EXAMPLE_MS_MAX = 120_000;
+const EXAMPLE_TIMEOUT_MS = 120_000;
 
 const pages = globSync(["*.md", "bench/*.md", "docs/**/*.md"], { cwd: ROOT });
 
@@ -130,7 +130,7 @@ describe("CLI documentation", () => {
     expect(named.filter((flag) => !all.has(flag))).toEqual([]);
   });
 
-  it("covers every command in the README and every run option in docs/run.md", () => {
+  it("documents every command in the README and every 'hearsay run' option in docs/run.md", () => {
     for (const name of flags.keys()) expect(read("README.md")).toContain(`hearsay ${name}`);
     const named = new Set(flagsOf(read("docs/run.md").replaceAll(/[`,|]/g, " ")));
     const missing = flags.get("run")!.filter((flag) => !named.has(flag));
@@ -153,7 +153,7 @@ describe("examples in doc comments", () => {
     async (_path, { code, prints }) => {
       const file = join(tempDirectory(), "example.ts");
       writeFileSync(file, code);
-      const options = { cwd: ROOT, timeout: EXAMPLE_MS_MAX };
+      const options = { cwd: ROOT, timeout: EXAMPLE_TIMEOUT_MS };
       const { stdout } = await promisify(execFile)(process.execPath, [file], options);
       expect(normalizeOutput(stdout)).toBe(normalizeOutput(prints));
       expect(prints).not.toBe("");
@@ -162,13 +162,13 @@ describe("examples in doc comments", () => {
 });
 
 describe("documentation parsers", () => {
-  it("extracts links outside code and generates GitHub-style anchors", () => {
+  it("extracts links, ignoring those inside code, and generates GitHub-style heading anchors", () => {
     const text = '# A `b` c!\n[x](a.md#b) `[y](z)`\n```\n[q](r)\n# no\n```\n![i](p.svg "t")\n';
     expect(linksOf(text)).toEqual(["a.md#b", "p.svg"]);
     expect(anchorsOf(text)).toEqual(["a-b-c"]);
   });
 
-  it("finds commands and their flags", () => {
+  it("extracts hearsay commands and their flags from Markdown", () => {
     const text = [
       "`hearsay kill demo r3 --json | jq --tab` and `npm start`",
       "```sh",

@@ -9,7 +9,7 @@ import type { Command } from "./core/decide.ts";
 import { type ChatEvent, eventKey } from "./core/event.ts";
 import type { Invariant, SystemNode } from "../../coordinator/simulator/world/system/system.ts";
 
-/** An event created by a node in its current generation. */
+/** An event that a node has created since it last started. */
 export interface SentEvent {
   readonly event: ChatEvent;
   /** Whether the event was acknowledged as durable. */
@@ -23,7 +23,7 @@ export interface ChatSimNode extends SystemNode<Uint8Array, Command> {
 
 type ChatInvariant = Invariant<ChatSimNode, Command>;
 
-/** Checks that a referenced event is reported as missing exactly until it arrives. */
+/** Checks that a referenced event is reported as missing until it arrives, and not afterward. */
 export function gapsAreAccurate(): ChatInvariant {
   return {
     name: "gaps_are_true",

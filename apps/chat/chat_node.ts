@@ -36,7 +36,7 @@ export interface ChatNodeOptions {
   readonly onChange: () => void;
 }
 
-/** Capacity of each command queue; about one second of moderation work. */
+/** Capacity of each command queue. Moderating this many commands takes about one second. */
 const COMMANDS_MAX = 1000;
 
 /** Delay before retrying persistence after all attempts have failed. */
@@ -46,8 +46,8 @@ const DISK_RETRY_MS = 10_000;
 const REPUBLISH_WAIT_MS = 2000;
 
 /**
- * Maximum wait for the initial sync before claiming a name. It usually takes milliseconds unless no
- * peer is running.
+ * Maximum time to wait for the initial sync before joining under a display name. The sync takes
+ * only milliseconds if any peer is running.
  */
 const JOIN_WAIT_MS = 1000;
 
@@ -192,7 +192,10 @@ export class ChatNode implements AsyncDisposable {
     void this.#persistence?.wake();
   }
 
-  /** Executes a command and responds once its events are in the log and, if enabled, on disk. */
+  /**
+   * Executes a command and responds once its events are in the log and, if persistence is enabled,
+   * on disk.
+   */
   async #execute({ command, respond }: PendingCommand): Promise<void> {
     if (command.kind === "join") await this.#awaitInitialSync();
     const decision = this.chat.execute(command);
@@ -201,8 +204,8 @@ export class ChatNode implements AsyncDisposable {
   }
 
   /**
-   * Waits for existing events, so that a join is ordered after them. Otherwise a slow clock could
-   * steal a name.
+   * Waits for the existing events to arrive so that a join is ordered after them. Otherwise, a
+   * participant with a slow clock could take over a name that is already in use.
    */
   async #awaitInitialSync(): Promise<void> {
     if (this.#transport.peers.length === 0) return;

@@ -16,7 +16,10 @@ import { renderDocument } from "../../coordinator/ui/web/page.ts";
 import type { ChatNode } from "./chat_node.ts";
 import { contentOf, gapText, stateText } from "./screen.ts";
 
-/** Row limit that keeps the table readable and its layout within one frame. */
+/**
+ * Maximum number of table rows. The limit keeps the table readable and lets the browser lay it out
+ * within one frame.
+ */
 const ROWS_MAX = 200;
 
 /** Interval between snapshots. */

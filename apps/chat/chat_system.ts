@@ -1,6 +1,6 @@
 /**
- * Simulates a chat under faults. All nodes must converge to the same conversation and report their
- * gaps until then.
+ * Simulates a chat under faults. All nodes must converge to the same conversation and, until then,
+ * report which events they are missing.
  *
  * @module
  */
@@ -29,7 +29,7 @@ import {
 } from "../../coordinator/simulator/world/system/mesh_instance.ts";
 import type { System } from "../../coordinator/simulator/world/system/system.ts";
 
-/** Shared by all simulated nodes. */
+/** One moderator is shared by all simulated nodes. */
 const MODERATOR = new Moderator(readWords("reject forbidden"));
 
 const chatSystem: System<Uint8Array, Command, ChatSimNode> = {

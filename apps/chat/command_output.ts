@@ -11,7 +11,7 @@ export class CommandOutput {
   lines: readonly string[] = [];
   #lastMs = -Infinity;
 
-  /** @param nowMs Monotonic time. */
+  /** Records the output of a command. @param nowMs Current time on a monotonic clock. */
   add(lines: readonly string[], nowMs: number): void {
     this.lines = nowMs - this.#lastMs < PASTE_WINDOW_MS ? [...this.lines, ...lines] : lines;
     this.#lastMs = nowMs;

@@ -13,12 +13,12 @@ export interface ChatSnapshot {
 }
 
 export interface ChatRow {
-  /** Send time; empty for a gap row. */
+  /** Time at which the message was sent. Empty if the row stands for missing messages. */
   readonly time: string;
   readonly author: string;
   readonly text: string;
   readonly isStable: boolean;
-  /** Delivery status for each participant; empty for a gap row. */
+  /** Delivery status for each participant. Empty if the row stands for missing messages. */
   readonly deliveries: readonly DeliveryStatus[];
 }
 

@@ -1,6 +1,6 @@
 /**
- * Chat transport over Redis Streams. Each participant has an inbox stream and discovers peers
- * through a roster hash.
+ * Chat transport over Redis Streams. Each participant has an inbox stream and discovers its peers
+ * through a Redis hash that lists all participants.
  *
  * @module
  */
@@ -12,14 +12,14 @@ import { type RunName, runKeys } from "../../robots/redis/keys.ts";
 import type { OpenTransport } from "./transports.ts";
 
 /**
- * A participant that sends no heartbeat for this long is removed from the roster, and its inbox
- * expires.
+ * A participant that sends no heartbeat for this long is removed from the participant list, and its
+ * inbox expires.
  */
 const LEASE_MS = 30_000;
 
 /**
- * Returns a Redis transport factory. Faults are injected per message, since Redis itself drops
- * none.
+ * Returns a Redis transport factory. Redis itself does not drop messages, so the transport injects
+ * the configured faults into each message.
  */
 export function overRedis(url: string, chat: RunName): OpenTransport {
   return async (id, generation) => {

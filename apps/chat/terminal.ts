@@ -38,7 +38,10 @@ export class ChatTerminal {
   readonly #lines: Interface;
   #painted: readonly string[] = [];
   #timer: NodeJS.Timeout | undefined;
-  /** Repaints periodically, because messages become stable as time passes. */
+  /**
+   * Timer that repaints periodically, because messages change from provisional to stable as time
+   * passes.
+   */
   readonly #clock = setInterval(() => this.invalidate(), CLOCK_MS);
   #isClosed = false;
 

@@ -20,7 +20,10 @@ export interface WorkerOptions<Item> {
 
 export type Handler<Item> = (item: Item) => void | Promise<void>;
 
-/** Attempts per item, to tolerate transient disk or file errors. */
+/**
+ * Maximum number of attempts per item. Retrying lets the worker ride out transient disk or file
+ * errors.
+ */
 const ATTEMPTS_MAX = 3;
 
 /** Number of items to process before yielding to the event loop; a few milliseconds of work. */

@@ -16,8 +16,8 @@ export type ArgsCheck =
   | { readonly kind: "refused"; readonly problem: string };
 
 /**
- * Validates the arguments of a bundled program. A program that never reads its arguments accepts
- * none.
+ * Validates the arguments of a bundled program. If the program never reads its arguments, passing
+ * any is an error.
  */
 export function checkArgs(program: NodeProgram, args: readonly string[]): ArgsCheck {
   let wasRead = false;

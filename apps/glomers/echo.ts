@@ -1,5 +1,5 @@
 /**
- * Challenge 1, echo: returns what it received.
+ * Challenge 1, echo: responds to each request with the value that it contains.
  *
  * @module
  */

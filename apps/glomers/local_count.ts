@@ -58,7 +58,7 @@ export class LocalCount {
     return this.#stored?.[0];
   }
 
-  /** Recovers the value written by earlier generations. */
+  /** Recovers the value that this node stored before it restarted. */
   async start(): Promise<void> {
     if (!this.#isWorking) await this.#work();
   }

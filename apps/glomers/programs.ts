@@ -32,7 +32,7 @@ export const PROGRAMS: Readonly<Record<string, NamedProgram>> = {
   ),
   "g-set": defineProgram("totally available grow-only set", () => import("./g_set.ts")),
   "kafka-lanes": defineProgram(
-    "challenge 5c: per-node offset lanes with batched replication",
+    "challenge 5c: one log per node with batched replication",
     () => import("./kafka/lanes.ts"),
   ),
   "kafka-lin-kv": defineProgram(

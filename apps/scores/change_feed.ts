@@ -33,8 +33,8 @@ export class ChangeFeed {
   #isSending = false;
 
   /**
-   * @param generation Unique per node and process start. Sequence numbers are valid only within a
-   *   generation.
+   * @param generation Id that is unique across nodes and restarts. Event sequence numbers are valid
+   *   only together with this id.
    * @param textOf Serializes a player's current state.
    */
   constructor(generation: string, textOf: (id: string) => string) {
@@ -64,7 +64,8 @@ export class ChangeFeed {
    */
   serve(response: ServerResponse, lastId: string | undefined): void {
     const subscriber = this.#feed.subscribe(response, lastId);
-    // A resuming client may have no pending events, so flush the headers with a comment.
+    // A resuming client may have no pending events, so send an SSE comment to flush the response
+    // headers.
     if (subscriber.next >= 0) response.write(HEARTBEAT);
     response.on("drain", () => this.#send(subscriber));
     this.#send(subscriber);

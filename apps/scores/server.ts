@@ -44,10 +44,16 @@ export interface ScoresOptions extends ScoresServiceOptions {
 
 type Listener = (request: IncomingMessage, response: ServerResponse) => void;
 
-/** Leaves room for a port or random suffix within the node name limit. */
+/**
+ * Maximum length of the base name, which leaves room for a port or random suffix within the limit
+ * on node names.
+ */
 const NAME_CHARACTERS_MAX = 58;
 
-/** Shorter than the ten seconds that Docker waits before killing a container. */
+/**
+ * Time allowed for replicating pending writes at shutdown. It is shorter than the ten seconds that
+ * Docker waits before killing a container.
+ */
 const DRAIN_TIMEOUT_MS = 7000;
 
 export class ScoresServer {
@@ -149,7 +155,7 @@ export class ScoresServer {
     service.close();
     await mesh.drain(DRAIN_TIMEOUT_MS);
     await this.#started;
-    // A name conflict restarted the node during the drain, so close the new mesh too.
+    // A name conflict restarted the node while it was shutting down, so close the new mesh too.
     if (mesh !== this.mesh) return this.close();
     try {
       await mesh.close();

@@ -1,5 +1,5 @@
 /**
- * Guards writes: CSRF check, bearer token, rate limit.
+ * Protects write requests with a CSRF check, a bearer token and a rate limit.
  *
  * @module
  */
@@ -71,8 +71,8 @@ export class WriteGuard {
 }
 
 /**
- * Detects cross-site requests from Sec-Fetch-Site. Browsers omit it over remote plain HTTP, so
- * Origin and Referer are the fallback.
+ * Detects cross-site requests from the Sec-Fetch-Site header. Browsers omit that header on plain
+ * HTTP requests to remote hosts, so Origin and Referer serve as a fallback.
  */
 function isCrossSite(headers: HttpBindings["incoming"]["headers"]): boolean {
   const site = headers["sec-fetch-site"];

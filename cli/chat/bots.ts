@@ -39,8 +39,8 @@ export async function runBots(count: number, flags: BotFlags): Promise<void> {
 }
 
 /**
- * Gives each bot its own name, directory and port. With `--bind`, later bots use the first as a
- * seed peer.
+ * Gives each bot its own name, directory and port. With `--bind`, the other bots join the chat
+ * through the first bot.
  */
 function flagsOf(number: number, flags: BotFlags, first: ChatNode | undefined): BotFlags {
   const { bind, dir, peer } = flags;

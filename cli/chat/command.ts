@@ -25,16 +25,16 @@ import {
 import { onSignals } from "../shared/signals.ts";
 import { numberInRange, integerInRange } from "../shared/values.ts";
 
-/** Practical limit for bots on one machine. */
+/** Maximum number of bots, set to what one machine can reasonably run. */
 const BOTS_MAX = 200;
 
 export function chatCommand(): Command {
   return withChatOptions(new Command("chat").enablePositionalOptions(), "guest")
-    .description("Chat peer to peer and see which messages you are missing.")
+    .description("Join a peer-to-peer chat that shows which messages you have not yet received.")
     .addHelpText(
       "after",
       `
-Examples, in three terminals:
+Examples (run each in its own terminal):
   hearsay chat --as alice
   hearsay chat --as bob
   hearsay chat bots 20 --rate 5
@@ -55,7 +55,7 @@ Type /help in the chat to list commands.`,
     .addCommand(
       withChatOptions(new Command("bots"), "bot")
         .description("Run bots that generate chat traffic.")
-        .argument("<count>", "number of bots", integerInRange(1, BOTS_MAX))
+        .argument("<count>", "number of bots to run", integerInRange(1, BOTS_MAX))
         .addOption(
           new Option("--rate <n>", "messages per second across all bots")
             .argParser(numberInRange(0.01, 1000))
@@ -101,7 +101,8 @@ async function runInteractive(flags: ChatFlags): Promise<void> {
   });
   const removeHandlers = onSignals(() => terminal.close());
   await terminal.ended;
-  // Closing the window can send SIGHUP more than once; ignore it so that leaving can complete.
+  // Closing the terminal window can send SIGHUP more than once. Ignore the signal so that the
+  // process can finish leaving the chat.
   process.on("SIGHUP", () => {});
   removeHandlers();
   await leaveChat([node]);

@@ -25,10 +25,15 @@ interface Flags {
 
 export function chatLogCommand(): Command {
   return new Command("log")
-    .description("Print the stored history in arrival order, even while the chat is running.")
-    .argument("<directory>", "chat data directory")
+    .description(
+      "Print the saved chat history in the order it was received. Works while the chat is running.",
+    )
+    .argument("<directory>", "directory that was passed to hearsay chat --dir")
     .addOption(
-      new Option("--search <text>", "show only matching events, ignoring case and accents"),
+      new Option(
+        "--search <text>",
+        "show only entries that contain this text, ignoring case and accents",
+      ),
     )
     .addOption(new Option("--json", "print one JSON object per line"))
     .action(printLog);
@@ -50,13 +55,16 @@ function printLog(directory: string, { search = "", json = false }: Flags): void
   }
 }
 
-/** Formats an event. Names cannot contain a colon, so a message cannot imitate a join line. */
+/**
+ * Formats an event as one line. Names cannot contain a colon, so a chat message can never be
+ * mistaken for a "joined" notice.
+ */
 function lineOf(event: ChatEvent, label: string): string {
   const time = TIME_FORMAT.format(Math.min(event.wallMs, DATE_MS_MAX));
   return printable(`${time}  ${label}${describeEvent(event)}`);
 }
 
-/** Returns the text that follows the participant's current name. */
+/** Returns the part of a log line that follows the participant's name. */
 function describeEvent(event: ChatEvent): string {
   if (event.kind === "message") return `: ${event.text}`;
   if (event.kind === "left") return " left";

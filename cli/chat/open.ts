@@ -48,11 +48,14 @@ export function withTransportOptions(command: Command): Command {
   return command
     .addOption(new Option("--bind <host:port>", "UDP address to listen on").argParser(address))
     .addOption(
-      new Option("--peer <host:port>", "seed peer address (repeatable)")
+      new Option(
+        "--peer <host:port>",
+        "address of an existing participant to connect to (repeatable)",
+      )
         .argParser(collectAddress)
         .default([], "peers on this machine"),
     )
-    .addOption(new Option("--key-file <file>", "file of encryption keys, one per line"))
+    .addOption(new Option("--key-file <file>", "file containing the encryption keys, one per line"))
     .addOption(
       new Option("--redis <url>", "use Redis Streams at this URL instead of UDP").conflicts([
         "bind",
@@ -63,10 +66,19 @@ export function withTransportOptions(command: Command): Command {
 }
 
 export function withChatOptions(command: Command, name: string): Command {
-  withTransportOptions(command.addOption(new Option("--as <name>", "display name").default(name)))
-    .addOption(new Option("--dir <directory>", "directory for identity and message history"))
-    .addOption(new Option("--words <file>", "word list for moderation"))
-    .addOption(new Option("--faults <file>", "fault plan (JSON)"));
+  withTransportOptions(
+    command.addOption(
+      new Option("--as <name>", "name shown to the other participants").default(name),
+    ),
+  )
+    .addOption(
+      new Option(
+        "--dir <directory>",
+        "directory in which to store your identity and message history",
+      ),
+    )
+    .addOption(new Option("--words <file>", "file containing the list of words to moderate"))
+    .addOption(new Option("--faults <file>", "JSON file describing the faults to inject"));
   for (const option of faultOptions()) command.addOption(option);
   return command;
 }
@@ -113,7 +125,7 @@ export async function leaveChat(nodes: readonly ChatNode[]): Promise<void> {
   await Promise.all(nodes.map((node) => node.close()));
 }
 
-/** Returns true if no peer is known to have the last local message. */
+/** Returns true if no peer is known to have received this participant's most recent message. */
 function hasUndeliveredMessage({ author, conversation }: Chat, self: string): boolean {
   const { timeline, participants } = conversation.now;
   const last = timeline.findLast((event) => event.kind === "message" && event.author === author);

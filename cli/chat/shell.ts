@@ -30,7 +30,7 @@ interface ShellCommand {
 export const CHAT_COMMANDS: Readonly<Record<string, ShellCommand>> = {
   who: {
     usage: "/who",
-    description: "list participants and their missing message counts",
+    description: "list the participants and how many messages each is missing",
     execute: (_, { node }) => node.view().participants.map(presenceText),
   },
   gaps: {
@@ -43,7 +43,7 @@ export const CHAT_COMMANDS: Readonly<Record<string, ShellCommand>> = {
   },
   order: {
     usage: `/order ${ORDERS.join("|")}`,
-    description: "set the display order",
+    description: "choose the order in which messages are displayed",
     execute([order], shell) {
       if (!ORDERS.includes(order as Order)) return [`usage: /order ${ORDERS.join("|")}`];
       shell.order = order as Order;
@@ -52,7 +52,7 @@ export const CHAT_COMMANDS: Readonly<Record<string, ShellCommand>> = {
   },
   rewind: {
     usage: "/rewind N",
-    description: "show the chat as it was N events ago (0 resumes)",
+    description: "show the chat as it was N events ago (0 returns to the live view)",
     execute([text = ""], shell) {
       const count = /^\d{1,9}$/.test(text) ? Number(text) : undefined;
       if (count === undefined) return ["usage: /rewind N"];
@@ -62,7 +62,8 @@ export const CHAT_COMMANDS: Readonly<Record<string, ShellCommand>> = {
   },
   faults: {
     usage: "/faults loss 0.3",
-    description: "inject faults: loss, duplicate, delay-ms, corrupt, reorder, a plan file, or none",
+    description:
+      'set faults (loss, duplicate, delay-ms, corrupt, reorder), load a plan file, or clear with "none"',
     async execute(words, shell) {
       const [first] = words;
       if (first === undefined)
@@ -129,7 +130,11 @@ export class ChatShell {
     this.node = node;
   }
 
-  /** @param last Number of trailing rows needed. */
+  /**
+   * Returns the current view of the chat.
+   *
+   * @param last Number of most recent timeline rows to include.
+   */
   view(last: number): ChatView {
     const { order, until = Infinity } = this;
     return this.node.view({ order, until, last });
@@ -179,7 +184,10 @@ export class ChatShell {
   }
 }
 
-/** Resolves words to participants. Names can contain spaces, so the longest match wins. */
+/**
+ * Looks up the participants named in a command's arguments. Names can contain spaces, so the
+ * longest match wins.
+ */
 function participantsIn(words: readonly string[], all: readonly Presence[]): Presence[] {
   const found: Presence[] = [];
   for (let rest = words; rest.length > 0;) {

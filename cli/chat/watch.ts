@@ -1,5 +1,5 @@
 /**
- * `hearsay chat watch`: the timelines of all participants side by side, in the browser.
+ * `hearsay chat watch`: shows the timelines of all participants side by side in the browser.
  *
  * @module
  */

@@ -32,54 +32,66 @@ export function glomersCommand(): Command {
   const faults = FAULT_KINDS.join(", ");
   return new Command("glomers")
     .description("Run the Gossip Glomers challenges with their official settings.")
-    .option("--only <rows>", "rows to run, such as 3d,3e or 3*", parseNames)
-    .option("--virtual", "run in-process in virtual time (much faster)")
+    .option("--only <ids>", "IDs of the challenges to run, such as 3d,3e or 3*", parseNames)
+    .option("--virtual", "simulate the nodes in one process with a virtual clock (much faster)")
     .addOption(strictOption())
     .option("--compat", "use Maelstrom-compatible checks (default)")
-    .option("--seeds <n>", "number of seeds per row", integerInRange(1, SEEDS_MAX), 1)
-    .option("--seed <n>", "first seed (default: random)", integerInRange(0, 2 ** 52))
+    .option(
+      "--seeds <n>",
+      "number of times to run each challenge, each with a different seed",
+      integerInRange(1, SEEDS_MAX),
+      1,
+    )
+    .option(
+      "--seed <n>",
+      "random seed of the first run (default: generated automatically)",
+      integerInRange(0, 2 ** 52),
+    )
     .addOption(deliveryOption("maelstrom"))
     .addOption(
-      new Option("--nemesis <faults>", `extra faults, comma-separated: ${faults}`)
+      new Option(
+        "--nemesis <faults>",
+        `comma-separated list of additional faults to inject: ${faults}`,
+      )
         .argParser(parseFaultList)
         .default([], "none"),
     )
     .option(
       "--nemesis-interval <s>",
-      "mean interval between nemesis actions (default: 10)",
+      "average number of seconds between fault injection events (default: 10)",
       seconds,
     )
     .option("--loss <rate>", "fraction of inter-node messages to drop", rate, 0)
     .option("--duplicate <rate>", "fraction of inter-node messages to duplicate", rate, 0)
     .option(
       "--store <directory>",
-      "results directory; with --virtual, only failures are stored",
+      "directory in which to save results; with --virtual, only failed runs are saved",
       "store",
     )
-    .option("--no-store", "do not store results")
+    .option("--no-store", "do not save results to disk")
     .addOption(
       new Option(
         "--print-maelstrom",
-        "print each row's Maelstrom command instead of running it",
+        "print the Maelstrom command for each challenge instead of running it",
       ).conflicts(WORKBENCH_ONLY_OPTIONS),
     )
     .addOption(jsonOption())
     .addHelpText(
       "after",
       `
-Rows:
+Challenges:
 ${rowLines()}
 
 Examples:
-  hearsay glomers                                  all rows in real time (about nine minutes)
-  hearsay glomers --virtual --strict --seeds 20    in virtual time, with 20 seeds each
-  hearsay glomers --only 3d,3e                     selected rows
+  hearsay glomers                                  run all challenges in real time (about nine minutes)
+  hearsay glomers --virtual --strict --seeds 20    run each challenge with 20 seeds in virtual time
+  hearsay glomers --only 3d,3e                     run only challenges 3d and 3e
   hearsay glomers --only "6*" --virtual --nemesis partition,pause --loss 0.1 --duplicate 0.1
   hearsay glomers --only 3d --print-maelstrom      print the Maelstrom command
 
-Extra faults are added to every row that tolerates them. Performance targets, such as
+Extra faults are added to every challenge that tolerates them. Performance targets, such as
 messages per operation, are not checked when extra faults are added.
-Exit codes: 0 all rows passed, 1 a row failed or its program is missing, 2 unknown verdict
+Exit codes: 0 all challenges passed, 1 a challenge failed or its program is missing, 2 unknown verdict
 or usage error, 130 interrupted.`,
     )
     .action(async (flags: GlomersFlags) => {

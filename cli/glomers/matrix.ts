@@ -1,5 +1,5 @@
 /**
- * Runs challenge rows and their seeds sequentially and reports progress.
+ * Runs each challenge with each seed, one test at a time, and reports progress.
  *
  * @module
  */
@@ -43,7 +43,7 @@ export class Matrix {
   readonly #progress: ProgressView;
   readonly #startedMs = performance.now();
   #totalS = 0;
-  /** Planned seconds of the completed tests. */
+  /** Total planned duration of the tests completed so far, in seconds. */
   #doneS = 0;
   /** Result of the most recent test. */
   last: SingleRunResult | undefined;
@@ -94,7 +94,8 @@ export class Matrix {
    * time.
    */
   async #target(name: string): Promise<Target> {
-    // Reuse the current Node binary, so that 25 starting processes do not each search for one.
+    // Pass the path of the current Node.js binary so that each child process does not have to
+    // search for one at startup.
     if (this.#flags.virtual !== true) return targetOf({ bin: process.execPath });
     // Redirect program output to stderr, since stdout is reserved for the table.
     globalThis.console = new Console(process.stderr);

@@ -1,5 +1,5 @@
 /**
- * Converts a challenge row to a test plan by parsing its flags with the `hearsay test` parser.
+ * Converts a challenge to a test plan by parsing its flags with the `hearsay test` parser.
  *
  * @module
  */
@@ -15,11 +15,11 @@ import { planOf, type TestFlags } from "../workbench/request.ts";
 export interface RowRequest extends Omit<FaultScenario, "nemesisIntervalMs"> {
   readonly strict?: boolean;
   readonly delivery: Delivery;
-  /** Mean interval between nemesis actions, in seconds. */
+  /** Average time between fault injection events, in seconds. */
   readonly nemesisInterval?: number;
 }
 
-/** Returns the test plan for a row and seed, including any extra faults. */
+/** Returns the test plan for a challenge and seed, including any additional faults. */
 export function planOfRow(row: Challenge, seed: string, request: RowRequest): TestPlan {
   const { strict = false, delivery, nemesisInterval } = request;
   const { args: defaultArgs = [], exactArgs = defaultArgs } = row;
@@ -33,7 +33,7 @@ function flagsOf({ flags, target }: Challenge): TestFlags {
   const expected = target === undefined ? [] : ["--expect", target];
   const command = testCommand().action(() => {});
   command.exitOverride((error) => {
-    throw new Error(`cannot parse row flags: ${error.message}`);
+    throw new Error(`cannot parse the challenge's flags: ${error.message}`);
   });
   command.parse([...flags.split(" "), ...expected], { from: "user" });
   return command.opts<TestFlags>();

@@ -33,13 +33,13 @@ export interface GlomersFlags extends RowRequest {
   readonly json?: boolean;
 }
 
-/** Flags with the first seed resolved. */
+/** Command-line flags in which `seed` is always set, either by the user or at random. */
 export type SeededFlags = GlomersFlags & { readonly seed: number };
 
 /** Maximum width of a problem description. */
 const PROBLEM_COLUMNS = 200;
 
-/** Returns the command that reruns a row with the given seed. */
+/** Returns the command that reruns a challenge with the given seed. */
 export function rerunCommand(
   flags: GlomersFlags,
   { id }: Pick<Challenge, "id">,
@@ -57,7 +57,7 @@ export function rerunCommand(
   return parts.join(" ");
 }
 
-/** Returns the command that runs the unfinished rows, or `undefined` if all have finished. */
+/** Returns the command that runs the unfinished challenges, or `undefined` if all have finished. */
 export function resumeCommand(
   results: readonly ChallengeResult[],
   flags: SeededFlags,
@@ -81,7 +81,7 @@ export function reportGlomers(
     return;
   }
   const lines = [
-    headOf(results, flags),
+    formatHeading(results, flags),
     ...tableOf(results, flags, stream),
     "",
     ...results.flatMap((result) => failureLines(result, flags)),
@@ -90,7 +90,7 @@ export function reportGlomers(
   stream.write(`${lines.join("\n")}\n`);
 }
 
-function headOf(
+function formatHeading(
   results: readonly ChallengeResult[],
   { seeds, seed, virtual, strict }: SeededFlags,
 ): string {
@@ -124,7 +124,7 @@ function tableOf(
       row.id,
       row.title,
       verdictCell(result),
-      ...(isSweep ? [`${passedOf(done)}/${flags.seeds}`] : []),
+      ...(isSweep ? [`${countPassed(done)}/${flags.seeds}`] : []),
       formatOptional(msgsPerOp, formatMetric),
       formatOptional(medianMs, msOf),
       formatOptional(maxMs, msOf),
@@ -161,7 +161,9 @@ function verdictWord(result: ChallengeResult): string {
   return verdict ? "valid" : "invalid";
 }
 
-/** Describes a row's first failing seed. Returns no lines if the row passed. */
+/**
+ * Describes the first failed run of a challenge. Returns an empty array if the challenge passed.
+ */
 function failureLines(result: ChallengeResult, flags: SeededFlags): string[] {
   const { row, missing, done } = result;
   if (missing !== undefined) return [`${row.id}: ${clip(missing, PROBLEM_COLUMNS)}`];
@@ -175,7 +177,10 @@ function failureLines(result: ChallengeResult, flags: SeededFlags): string[] {
   return lines;
 }
 
-/** Returns the first invalid seed, or else the first with an unknown verdict. */
+/**
+ * Returns the first run with an invalid verdict or, if there is none, the first with an unknown
+ * verdict.
+ */
 function firstFailure(done: readonly SeedResult[]): SeedResult | undefined {
   return done.find(({ valid }) => valid === false) ?? done.find(({ valid }) => valid !== true);
 }
@@ -186,7 +191,7 @@ function summaryOf(results: readonly ChallengeResult[], stream: NodeJS.WritableS
   return styled(passed === results.length ? "green" : "red", text, stream);
 }
 
-function passedOf(done: readonly SeedResult[]): number {
+function countPassed(done: readonly SeedResult[]): number {
   return done.filter(({ valid }) => valid === true).length;
 }
 
@@ -209,7 +214,7 @@ function asJson(results: readonly ChallengeResult[], flags: SeededFlags): object
         "valid?": verdictOf(result),
         missing: missing ?? null,
         done: done.length,
-        passed: passedOf(done),
+        passed: countPassed(done),
         faults,
         figures: {
           "msgs-per-op": msgsPerOp ?? null,

@@ -15,7 +15,7 @@ import { type GlomersFlags, resumeCommand, reportGlomers } from "./report.ts";
 import { Interruption } from "../shared/signals.ts";
 import { exitCodeOf, randomSeed } from "../workbench/run.ts";
 
-/** Runs the selected rows, or prints their Maelstrom commands, and returns the exit code. */
+/** Runs the selected challenges, or prints their Maelstrom commands, and returns the exit code. */
 export async function runGlomers(flags: GlomersFlags): Promise<number> {
   const rows = flags.only === undefined ? ROWS : rowsNamed(flags.only);
   if (flags.printMaelstrom === true) {

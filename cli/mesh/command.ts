@@ -9,7 +9,7 @@ import { isRobotId } from "../../robots/engine/ids.ts";
 import { stringifyJson } from "../../robots/engine/json.ts";
 import { Mesh } from "../../robots/mesh/mesh.ts";
 import type { MeshOptions } from "../../robots/mesh/mesh_options.ts";
-import { DeadlineExceeded, withDeadline } from "../../robots/platform/deadline.ts";
+import { DeadlineExceededError, withDeadline } from "../../robots/platform/deadline.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
 import { readKeys } from "../shared/key_file.ts";
 import { listenProblem } from "../shared/listen_problem.ts";
@@ -36,13 +36,20 @@ export function meshCommand(): Command {
     .description("Run a node of a replicated key-value store with an interactive shell.")
     .argument("<id>", "unique node ID", nodeId)
     .argument("<port>", "UDP port to listen on", port)
-    .argument("[bootstrap-host]", "host of a seed peer")
-    .argument("[bootstrap-port]", "UDP port of the seed peer", port)
+    .argument("[bootstrap-host]", "host of an existing node through which to join the cluster")
+    .argument(
+      "[bootstrap-port]",
+      "UDP port of the existing node through which to join the cluster",
+      port,
+    )
     .addOption(new Option("--bind <host>", "address to listen on").default("127.0.0.1"))
     .addOption(
-      new Option("--dir <directory>", "directory for persistent state (default: in memory)"),
+      new Option(
+        "--dir <directory>",
+        "directory in which to persist data (default: keep data in memory only)",
+      ),
     )
-    .addOption(new Option("--key-file <file>", "file with encryption keys, one per line"))
+    .addOption(new Option("--key-file <file>", "file containing the encryption keys, one per line"))
     .addOption(
       new Option("--loss <rate>", "fraction of outgoing datagrams to drop").argParser(rate),
     )
@@ -50,12 +57,12 @@ export function meshCommand(): Command {
     .addHelpText(
       "after",
       `
-Examples, in two terminals:
+Examples (run each in its own terminal):
   hearsay mesh a 5001                          > set message hello
   hearsay mesh b 5002 localhost 5001           > get message
   echo "set x 1" | hearsay mesh c 5003 localhost 5001 --json
 
-Non-loopback addresses require --key-file, with the same key on every node. To rotate it, append the new key
+Non-loopback addresses require --key-file, with the same key on every node. To rotate the key, append the new key
 to the file, move it to the first line, then remove the old key. Run "keys" on every node after each step.`,
     )
     .action(runNode);
@@ -115,7 +122,7 @@ function isInteractive({ json = false }: Flags): boolean {
 /** Waits for the initial sync and reports an error if the seed peer does not respond. */
 async function join(mesh: Mesh, address: string): Promise<void> {
   await withDeadline(mesh.joined(), PEER_TIMEOUT_MS, "joining").catch((error: unknown) => {
-    if (error instanceof DeadlineExceeded && mesh.status().alive === 0)
+    if (error instanceof DeadlineExceededError && mesh.status().alive === 0)
       reportError(
         `no response from ${address}: check that a node is running there with the same key`,
       );

@@ -22,7 +22,7 @@ export interface CommandResult {
 
 export interface ShellEnvironment {
   readonly mesh: Mesh;
-  /** Partitions this node from exactly the given members. */
+  /** Blocks traffic between this node and the given members, replacing any previous partition. */
   readonly partition: (ids: readonly string[]) => void;
   /** Turns printing of changes on or off. */
   readonly watch: (isOn: boolean) => void;
@@ -44,7 +44,7 @@ interface ShellCommand {
 const SHELL_COMMANDS: Readonly<Record<string, ShellCommand>> = {
   set: {
     usage: "set KEY VALUE",
-    description: "set a key to JSON or a plain string; quote keys that contain spaces",
+    description: "set a key to a JSON value or a plain string; quote keys that contain spaces",
     argsMin: 2,
     execute(key, value, { mesh }) {
       mesh.set(key, parseValue(value));
@@ -53,7 +53,7 @@ const SHELL_COMMANDS: Readonly<Record<string, ShellCommand>> = {
   },
   get: {
     usage: "get KEY",
-    description: "read a value",
+    description: "print the value of a key",
     argsMin: 1,
     execute(key, _, { mesh }) {
       const value = mesh.get(key);
@@ -85,7 +85,7 @@ const SHELL_COMMANDS: Readonly<Record<string, ShellCommand>> = {
   },
   peers: {
     usage: "peers",
-    description: "list the other members",
+    description: "list the other members of the cluster",
     argsMin: 0,
     execute(_first, _rest, { mesh }) {
       const { peers } = mesh;
@@ -117,7 +117,7 @@ const SHELL_COMMANDS: Readonly<Record<string, ShellCommand>> = {
   },
   watch: {
     usage: "watch [off]",
-    description: "print changes as they happen",
+    description: "print changes to keys as they happen",
     argsMin: 0,
     execute(off, _, { watch }) {
       watch(off !== "off");
@@ -139,7 +139,7 @@ const SHELL_COMMANDS: Readonly<Record<string, ShellCommand>> = {
   },
   heal: {
     usage: "heal",
-    description: "remove the partition",
+    description: "remove the partition and reconnect to all members",
     argsMin: 0,
     execute(_first, _rest, { partition }) {
       partition([]);

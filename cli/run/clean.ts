@@ -17,10 +17,13 @@ import { jsonOption } from "../shared/shared_options.ts";
 import { endRun } from "./stop.ts";
 import { describeHolders, heldRobots, waitForLeases } from "./wait_for_leases.ts";
 
-/** SCAN batch size, which takes Redis a few milliseconds. */
+/** Number of keys per SCAN call. Redis processes a batch of this size in a few milliseconds. */
 const SCAN_COUNT = 1000;
 
-/** Scan more than once, because a straggler may write during the first pass. */
+/**
+ * Maximum number of scans. More than one may be needed, because a process that is still shutting
+ * down can write new keys during a scan.
+ */
 const PASSES_MAX = 3;
 
 interface Flags extends RunFlags {
@@ -65,7 +68,8 @@ async function ensureEnded(store: RunStore, force: boolean): Promise<void> {
       );
     }
     await endRun(store, "stopped by hearsay clean");
-    // A host without robots holds no lease, so give it time to poll the run state.
+    // A host that runs no robots holds no lease to wait for, so sleep long enough for it to notice
+    // that the run has ended.
     await sleep(RENEW_MS);
   }
   const left = held.size > 0 ? await waitForLeases(store) : held;

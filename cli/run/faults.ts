@@ -33,28 +33,40 @@ interface Flags extends RunFlags, FaultFlags {
   readonly json?: boolean;
 }
 
-/** Maps the active plan to the requested plan. */
+/** Function that computes the new fault plan from the current one. */
 type Change = Parameters<typeof changeFaults>[1];
 
 export function faultsCommand(): Command {
-  const command = commandOnRun("faults", "Show or change a run's injected faults.")
+  const command = commandOnRun("faults", "Show or change the faults that are injected into a run.")
     .addArgument(
-      new Argument("[action]", "action to perform").choices([...ACTIONS]).default("show"),
+      new Argument("[action]", "operation to perform on the run's faults")
+        .choices([...ACTIONS])
+        .default("show"),
     )
-    .addArgument(new Argument("[args...]", "set: a plan file; partition: groups of robots"))
+    .addArgument(
+      new Argument(
+        "[args...]",
+        "fault plan file (for 'set') or groups of robots (for 'partition')",
+      ),
+    )
     .addOption(jsonOption())
-    .addOption(new Option("--add", "set: add to the current rules instead of replacing them"))
     .addOption(
-      new Option("--one-way", "partition: block only messages from the first group to the second"),
+      new Option("--add", "with 'set', add to the current faults instead of replacing them"),
+    )
+    .addOption(
+      new Option(
+        "--one-way",
+        "with 'partition', block only messages from the first group to the second",
+      ),
     )
     .addHelpText(
       "after",
       `
 Examples:
-  hearsay faults demo                                show the active plan
-  hearsay faults demo set --loss 0.3 --delay-ms 50   replace the plan
-  hearsay faults demo set plan.json                  load the plan from a file
-  hearsay faults demo set --corrupt 0.01 --add       add a rule
+  hearsay faults demo                                show the current faults
+  hearsay faults demo set --loss 0.3 --delay-ms 50   replace the current faults
+  hearsay faults demo set plan.json                  load a fault plan from a file
+  hearsay faults demo set --corrupt 0.01 --add       add a fault to the current ones
   hearsay faults demo partition r1,r2 r3,r4          isolate two groups from each other and the rest
   hearsay faults demo partition r1 r2,r3 --one-way   block messages from r1 to r2 and r3
   hearsay faults demo heal                           remove partitions, keep other faults

@@ -29,10 +29,12 @@ interface Flags {
 
 export function hostCommand(): Command {
   return new Command("host")
-    .description("Host a run's robots on this machine and take over from failed hosts.")
+    .description(
+      "Run some of a run's robots on this machine, and take over the robots of hosts that fail.",
+    )
     .addArgument(new Argument("<run>", "name of the run").argParser(runName))
     .addOption(
-      new Option("--robots <n>", "maximum number of robots to host")
+      new Option("--robots <n>", "maximum number of robots to run on this machine")
         .argParser(integerInRange(1, 1000))
         .default(10)
         .env("HEARSAY_ROBOTS"),

@@ -33,7 +33,10 @@ const STREAMS = ["events", "quarantine", "inbox", "all"] as const;
 /** Upper limit of `--count`, equal to the maximum length of the event stream. */
 const COUNT_MAX = 100_000;
 
-/** Timeout of each blocking read, which also bounds how soon a new robot's inbox is noticed. */
+/**
+ * Timeout for each blocking read. This is also the longest it can take to notice a new robot's
+ * inbox.
+ */
 const FOLLOW_MS = 500;
 
 interface Flags extends RunFlags {
@@ -50,9 +53,14 @@ interface Source {
 }
 
 export function inspectCommand(): Command {
-  return commandOnRun("inspect", "Decode a run's streams: events, quarantine and inboxes.")
+  return commandOnRun(
+    "inspect",
+    "Print the contents of a run's Redis streams: events, quarantined messages and robot inboxes.",
+  )
     .addOption(
-      new Option("--stream <name>", "stream to print").choices([...STREAMS]).default("all"),
+      new Option("--stream <name>", "which of the run's Redis streams to print")
+        .choices([...STREAMS])
+        .default("all"),
     )
     .addOption(new Option("--robot <name>", "only print entries for this robot").argParser(robotId))
     .addOption(

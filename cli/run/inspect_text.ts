@@ -9,7 +9,7 @@ import type { PlainEvent, PlainMessage, StreamRecord } from "./inspect_records.t
 
 const WORDS_MAX = 12;
 
-/** Four lines of hex dump. */
+/** Maximum number of bytes shown for an invalid message, which fills four lines of a hex dump. */
 const EVIDENCE_BYTES_MAX = 64;
 
 /** Formats a record. The first line has the time, stream and robot. */

@@ -19,11 +19,16 @@ import { commandOnRun, type OpenRun, type RunFlags, withRun } from "./open_run.t
 import { jsonOption } from "../shared/shared_options.ts";
 import { robotId } from "../shared/values.ts";
 
-/** The death of a remote standalone robot only becomes visible when its lease expires. */
-const KILLED_MS_MAX = LEASE_MS + 1000;
+/**
+ * How long to wait for the robot to exit. A standalone robot on another machine is only known to
+ * have exited once its lease expires.
+ */
+const KILL_TIMEOUT_MS = LEASE_MS + 1000;
 
-/** How long to wait for the restart. A first restart takes about a tenth of this. */
-const RESTARTED_MS_MAX = 1500;
+/**
+ * How long to wait for the robot to restart. A robot's first restart normally takes about 150 ms.
+ */
+const RESTART_TIMEOUT_MS = 1500;
 
 interface Flags extends RunFlags {
   readonly json?: boolean;
@@ -35,8 +40,11 @@ interface RobotSnapshot {
 }
 
 export function killCommand(): Command {
-  return commandOnRun("kill", "Kill a robot with SIGKILL. Its host restarts it.")
-    .addArgument(new Argument("<robot>", "name of the robot").argParser(robotId))
+  return commandOnRun(
+    "kill",
+    "Kill a robot with SIGKILL. The host process that supervises the robot then restarts it.",
+  )
+    .addArgument(new Argument("<robot>", "name of the robot to kill").argParser(robotId))
     .addOption(jsonOption())
     .addHelpText(
       "after",
@@ -74,17 +82,17 @@ async function kill(
     throw new UserError(`cannot kill ${robot}: the robot is not running`);
   await sendControl(store.redis, store.keys, { command: "kill", robot });
   const poll = (): Promise<RobotSnapshot> => readSnapshot(store, robot);
-  const after = await pollUntil(KILLED_MS_MAX, poll, (snapshot) => hasExited(before, snapshot));
+  const after = await pollUntil(KILL_TIMEOUT_MS, poll, (snapshot) => hasExited(before, snapshot));
   if (!hasExited(before, after)) {
     throw new UserError(
-      `${robot} still appears to be running ${KILLED_MS_MAX} ms after the kill; its lease holder ${before.holder} may be hung`,
+      `${robot} still appears to be running ${KILL_TIMEOUT_MS} ms after the kill; its lease holder ${before.holder} may be hung`,
     );
   }
   const hasRestarted = (snapshot: RobotSnapshot): boolean =>
     hasExited(before, snapshot) && snapshot.entry?.state === "running";
-  // Wait only if a host is restarting the robot. Otherwise the slot may stay empty indefinitely.
+  // Wait only if a host is restarting the robot, because otherwise the robot may never come back.
   if (after.entry?.state !== "restarting") return { before, after };
-  return { before, after: await pollUntil(RESTARTED_MS_MAX, poll, hasRestarted) };
+  return { before, after: await pollUntil(RESTART_TIMEOUT_MS, poll, hasRestarted) };
 }
 
 async function readSnapshot(store: RunStore, robot: RobotId): Promise<RobotSnapshot> {

@@ -17,7 +17,10 @@ import { removeKeys } from "./clean.ts";
 import { endRun } from "./stop.ts";
 import { describeHolders, waitForLeases } from "./wait_for_leases.ts";
 
-/** Used in place of a robot name in the lease key. */
+/**
+ * Name that identifies the coordinator in its lease key, where a robot's name would normally
+ * appear.
+ */
 const COORDINATOR = robotId("coordinator");
 
 /** How long to wait for the lease of a dead coordinator to expire. */
@@ -27,7 +30,7 @@ export interface NameLeaseOptions {
   readonly redisUrl: string;
   readonly run: RunName;
   readonly holder: string;
-  /** Replace an earlier run that has this name. */
+  /** Whether to replace an earlier run with the same name. */
   readonly again: boolean;
 }
 
@@ -46,7 +49,8 @@ export class NameLease {
   }
 
   /**
-   * Acquires the lease and, with `again`, deletes the previous run.
+   * Acquires the lease. If `options.again` is set, also deletes the previous run with the same
+   * name.
    *
    * @throws UserError if another process holds the lease.
    */

@@ -1,6 +1,6 @@
 /**
- * Helpers for commands that operate on an existing run: finding its Redis and managing the
- * connection.
+ * Helpers for commands that operate on an existing run. They locate the run's Redis server and
+ * manage the connection.
  *
  * @module
  */

@@ -38,7 +38,10 @@ export class RetryUntil {
     this.#wake();
   }
 
-  /** Calls `fn` when the loop is stopped, even if that has already happened. */
+  /**
+   * Registers `fn` to be called when the loop stops. `fn` is also called if the loop has already
+   * stopped.
+   */
   onStop(fn: () => void): void {
     void this.#stopped.promise.then(fn);
   }

@@ -42,18 +42,29 @@ interface Flags extends RunFlags {
 const DAY_MS = 86_400_000;
 
 export function robotCommand(): Command {
-  return commandOnRun("robot", "Join a run as a single robot, in a free slot or a new one.")
+  return commandOnRun(
+    "robot",
+    "Start a single robot in this process and add it to an existing run.",
+  )
     .addOption(
-      new Option("--robot <name>", "slot to claim").argParser(robotId).env("HEARSAY_ROBOT"),
+      new Option("--robot <name>", "name of the robot to run")
+        .argParser(robotId)
+        .env("HEARSAY_ROBOT"),
     )
     .addOption(
-      new Option("--wait-ms <n>", "how long to wait for Redis, the run and a slot")
+      new Option(
+        "--wait-ms <n>",
+        "milliseconds to wait for Redis, the run and the robot's name to become available",
+      )
         .argParser(integerInRange(0, DAY_MS))
         .default(0)
         .env("HEARSAY_WAIT_MS"),
     )
     .addOption(
-      new Option("--again", "wait for an active run, and join each later run with the same name"),
+      new Option(
+        "--again",
+        "wait until the run is active, and rejoin whenever a new run starts under the same name",
+      ),
     )
     .addOption(hostNameOption())
     .addOption(logLevelOption())
@@ -64,11 +75,11 @@ Examples:
   hearsay run --run demo --redis redis://10.0.0.5 --hosted 0
   hearsay robot demo --redis redis://10.0.0.5                  add a robot from any machine
   hearsay robot demo --redis redis://10.0.0.5 --wait-ms 60000  wait for the run to start
-  hearsay robot demo --robot r3                                claim a specific slot
+  hearsay robot demo --robot r3                                run as the robot named r3
   hearsay robot demo --again                                   join every run with this name
 
-The robot claims a free slot and starts from that slot's share. If every slot is taken, it joins
-under a new name with an empty share.
+The process takes over a robot that is not running, along with its part of the secret. If all robots
+are running, it joins as a new robot that starts with no words.
 Exit code: 0 run ended or robot stopped, 70 invariant violation, 1 other failure,
 2 usage error. With --again, an invalid Redis URL exits with 0 to avoid a restart loop.`,
     )
@@ -122,9 +133,11 @@ async function findRun(
   retry: RetryUntil | undefined,
 ): Promise<OpenRun | undefined> {
   for (;;) {
-    // Create a new store each time, because a store binds to the first run it sees.
+    // Create a new `RunStore` for each attempt, because a store stays tied to the first run that it
+    // reads.
     const store = new RunStore(client, run);
-    // Wait until all shares are stored, or some slots would be missing.
+    // Wait until the coordinator has stored every robot's part of the secret. Until then, the list
+    // of robots is incomplete.
     const description = await store.describeOpen();
     if (description === undefined && retry === undefined) throw unknownRun(run, redis);
     if (description !== undefined && !hasEnded(description.state)) {
@@ -145,7 +158,7 @@ async function runRobot(
 ): Promise<InstanceEnd> {
   const { hostName, dir } = flags;
   const ticks = description.config.ticks === "bullmq" ? CONNECTIONS.ticks : 0;
-  // The command connection is already open.
+  // The Redis connection for regular commands is already open, so it is not counted here.
   await checkRequirements(redis.url, {
     run: store.run,
     connections: CONNECTIONS.robot - 1 + ticks,

@@ -54,13 +54,13 @@ const ROBOTS_MAX = 1000;
 const DAY_MS = 86_400_000;
 
 /**
- * How long to wait for a Redis that starts together with the run. Containers start slowly on a busy
- * machine.
+ * How long to wait for a Redis server that is started at the same time as the run. Containers start
+ * slowly on a busy machine.
  */
-const REDIS_MS_MAX = 30_000;
+const REDIS_STARTUP_TIMEOUT_MS = 30_000;
 
 /** How long `--watch` delays the run to give the user time to open the page. */
-const VIEWER_MS_MAX = 15_000;
+const VIEWER_TIMEOUT_MS = 15_000;
 
 interface Flags
   extends
@@ -88,9 +88,15 @@ export function runCommand(): Command {
   const robots = integerInRange(1, ROBOTS_MAX);
   const period = integerInRange(1, DAY_MS);
   return new RunCommand("run")
-    .description("Split a secret among robots, which gossip until one has reconstructed it.")
-    .option("--robots <n>", "number of robots", robots, 10)
-    .addOption(new Option("--secret <text>", "secret text to distribute").conflicts("secretFile"))
+    .description(
+      "Split a secret among robot processes, which gossip until one of them has reconstructed it.",
+    )
+    .option("--robots <n>", "number of robots that take part in the run", robots, 10)
+    .addOption(
+      new Option("--secret <text>", "secret text to split among the robots").conflicts(
+        "secretFile",
+      ),
+    )
     .option("--secret-file <file>", "read the secret from a file (may be binary)")
     .option(
       "--chunk-bytes <n>",
@@ -98,44 +104,60 @@ export function runCommand(): Command {
       integerInRange(1, CHUNK_BYTES_MAX),
     )
     .option("--copies <n>", `number of robots that start with each word (default: 2)`, robots)
-    .option("--gossip-ms <n>", "gossip interval", integerInRange(1, 60_000), 100)
+    .option("--gossip-ms <n>", "milliseconds between gossip rounds", integerInRange(1, 60_000), 100)
     .option(
       "--quiet-ms <n>",
-      "time without new words before a robot may claim the win",
+      "milliseconds that a robot with the whole secret must go without updates before it can win",
       integerInRange(0, DAY_MS),
       1000,
     )
-    .option("--timeout-ms <n>", "time limit for the run", period, 60_000)
+    .option("--timeout-ms <n>", "time limit for the run, in milliseconds", period, 60_000)
     .option("--loss <rate>", "fraction of messages to drop", rate, 0.1)
     .option("--duplicate <rate>", "fraction of messages to duplicate", rate, 0.1)
     .option(
       "--duplicate-count <n>",
-      "total deliveries of a duplicated message",
+      "number of times that a duplicated message is delivered",
       integerInRange(1, DUPLICATE_COPIES_MAX + 1),
       2,
     )
-    .option("--delay-ms <n>", "delay messages by n to 2n ms", integerInRange(0, DELAY_MS_MAX), 5)
+    .option(
+      "--delay-ms <n>",
+      "delay each message by between n and 2n milliseconds",
+      integerInRange(0, DELAY_MS_MAX),
+      5,
+    )
     .option(
       "--inbox-max <n>",
-      "maximum number of entries per inbox",
+      "maximum number of entries in each robot's inbox",
       integerInRange(1, 1_000_000),
       1024,
     )
     .addOption(exchangeOption("push-pull"))
-    .option("--fanout <n>", "number of peers contacted per tick", integerInRange(1, 100), 1)
-    .option("--kill-every-ms <n>", "interval at which to SIGKILL a random robot", period)
-    .option("--faults <file>", "fault plan (JSON), applied after the fault flags")
-    .option("--seed <text>", "seed for shares, peer selection and faults (default: random)")
+    .option(
+      "--fanout <n>",
+      "number of peers that each robot contacts per gossip round",
+      integerInRange(1, 100),
+      1,
+    )
+    .option("--kill-every-ms <n>", "kill a random robot with SIGKILL every n milliseconds", period)
+    .option(
+      "--faults <file>",
+      "JSON file describing faults to inject in addition to those set by flags such as --loss",
+    )
+    .option(
+      "--seed <text>",
+      "random seed for word distribution, peer selection and faults (default: generated automatically)",
+    )
     .addOption(
       choiceOption(
         "--ticks <source>",
-        "tick source; use timer for very short intervals",
+        "scheduler that triggers gossip rounds; use 'timer' for intervals below 10 ms",
         ["bullmq", "timer"],
         "bullmq",
       ),
     )
-    .option("--run <name>", "run name (default: generated from the time)", runName)
-    .option("--again", "replace a finished run with the same name")
+    .option("--run <name>", "name of the run (default: generated from the current time)", runName)
+    .option("--again", "if a finished run has the same name, replace it")
     .option(
       "--hosted <n>",
       "number of robots to host on this machine (default: all)",
@@ -143,13 +165,22 @@ export function runCommand(): Command {
     )
     .addOption(hostNameOption())
     .addOption(redisOption())
-    .option("--download-redis", "download Redis if none is found (always enabled in a clone)")
-    .option("--out <file>", "output file (default: secret.txt in the run's directory)")
+    .option(
+      "--download-redis",
+      "download Redis if no server is found (always enabled in a source checkout)",
+    )
+    .option(
+      "--out <file>",
+      "file to write the reconstructed secret to (default: secret.txt in the run's directory)",
+    )
     .addOption(dirOption())
     .addOption(jsonOption())
-    .option("--no-live", "print plain lines instead of the live view")
+    .option("--no-live", "print progress as plain log lines instead of a live terminal display")
     .addOption(
-      new Option("--watch [port]", "also serve a live web page (default: a free port)")
+      new Option(
+        "--watch [port]",
+        "also show the run on a live web page served on this port (default: any free port)",
+      )
         .argParser(integerInRange(0, PORT_MAX))
         .preset("0"),
     )
@@ -195,8 +226,8 @@ async function perform(flags: Flags, command: Command): Promise<void> {
   if (options.out !== undefined) await checkOutput(options.out);
   const allowDownload =
     flags.downloadRedis === true || booleanFromEnv("HEARSAY_DOWNLOAD_REDIS") || RUNS_FROM_SOURCE;
-  // With --again (as under Compose), Redis may still be starting.
-  const redis = await new RetryUntil(again ? REDIS_MS_MAX : 0, () => {}).untilDone(() =>
+  // Docker Compose passes --again and starts Redis at the same time, so retry until Redis is ready.
+  const redis = await new RetryUntil(again ? REDIS_STARTUP_TIMEOUT_MS : 0, () => {}).untilDone(() =>
     findRedisWith(options.redisUrl, (line) => watcher.note(line), allowDownload),
   );
   if (redis === undefined) return;
@@ -220,7 +251,7 @@ async function perform(flags: Flags, command: Command): Promise<void> {
         page = await openPage(flags, directory, options.run, redis.url, watcher);
         const { viewers = () => 1 } = page ?? {};
         if (isInteractive())
-          await pollUntil(VIEWER_MS_MAX, async () => isInterrupted || viewers() > 0, Boolean);
+          await pollUntil(VIEWER_TIMEOUT_MS, async () => isInterrupted || viewers() > 0, Boolean);
       });
       const outcome = await run.perform();
       printOutcome(outcome, { json, wallMs: performance.now() - started });
@@ -229,7 +260,8 @@ async function perform(flags: Flags, command: Command): Promise<void> {
       release();
     }
     if (page !== undefined && isInteractive() && !isInterrupted) {
-      // Release the run name while the page stays up.
+      // Release the run's name now so that it can be reused while the web page is still being
+      // served.
       await name.release();
       name = undefined;
       const server = page;
@@ -269,8 +301,8 @@ async function openPage(
 }
 
 /**
- * Builds the command line that reproduces the run. The secret and the Redis URL are omitted as
- * sensitive.
+ * Builds the command line that reproduces the run. The secret and the Redis URL are omitted because
+ * they are sensitive.
  */
 function reproductionOptions(
   command: Command,

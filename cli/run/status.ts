@@ -51,8 +51,8 @@ async function perform(run: RunName, flags: Flags): Promise<void> {
 }
 
 /**
- * A robot is highlighted after this long without a tick. Robots normally report five times a
- * second.
+ * A robot is highlighted as late if it has not reported a gossip round for this long. Robots
+ * normally report five times per second.
  */
 const LATE_MS = 2000;
 

@@ -25,19 +25,25 @@ import type { OpenRun } from "./open_run.ts";
 import { sortRobots } from "../../coordinator/run/host/robot_order.ts";
 import { scanEntries } from "../../robots/redis/scan_stream.ts";
 
-/** Status of one slot. Unknown or missing values are `null`. */
+/** Status of one robot. Unknown or missing values are `null`. */
 export interface RobotStatus {
   readonly robot: RobotId;
   readonly host: string | null;
   readonly pid: number | null;
   readonly generation: number;
-  /** `waiting` means never started. `gone` means that the lease expired without a reported exit. */
+  /**
+   * State of the robot. `waiting` means that it has never started; `gone` means that its lease
+   * expired without it reporting an exit.
+   */
   readonly state: RosterEntry["state"] | "waiting" | "gone";
   readonly holder: string | null;
   readonly backlog: number;
   readonly known: number | null;
   readonly total: number | null;
-  /** Whether the robot was assigned a share. Robots that joined later have none. */
+  /**
+   * Whether the robot was given part of the secret when the run started. False for robots that
+   * joined later.
+   */
   readonly dealt: boolean;
   readonly tickAgeMs: number | null;
 }
@@ -49,7 +55,7 @@ export interface RunStatus {
   readonly config: RunConfig;
   readonly reason: string | null;
   readonly robots: readonly RobotStatus[];
-  /** Slots of an active run that have no running process. */
+  /** Robots of an active run that no process is currently running. */
   readonly unattended: readonly RobotId[];
   readonly winner: Claim | null;
   readonly file: string | null;
@@ -74,7 +80,7 @@ export async function takeSnapshot({ store, description }: OpenRun): Promise<Run
     config,
     reason: fields["reason"] ?? null,
     robots,
-    unattended: hasEnded(state) ? [] : unattended(robots),
+    unattended: hasEnded(state) ? [] : findUnattendedRobots(robots),
     winner: winner ?? null,
     file: fields["file"] ?? null,
     faults: plan?.rules.map(describeRule) ?? ["invalid fault plan"],
@@ -114,8 +120,8 @@ async function robotsOf(store: RunStore, slots: number, ended: boolean): Promise
 }
 
 /**
- * Derives a robot's state from its lease too, since the roster is stale if the robot could not
- * report its exit.
+ * Determines a robot's state from both its last reported state and its lease, because a robot may
+ * exit without reporting it.
  */
 function stateOf(
   entry: RosterEntry | undefined,
@@ -144,7 +150,7 @@ async function replayEvents(
 }
 
 /** Lists the robots without a lease, except those that a live host is about to restart. */
-function unattended(robots: readonly RobotStatus[]): RobotId[] {
+function findUnattendedRobots(robots: readonly RobotStatus[]): RobotId[] {
   const holders = robots.flatMap(({ holder }) => holder ?? []);
   const isRestartPending = ({ state, host }: RobotStatus): boolean =>
     state === "restarting" && holders.some((holder) => holder.startsWith(`${host}/`));

@@ -14,7 +14,7 @@ import { jsonOption } from "../shared/shared_options.ts";
 import {
   describeHolders,
   heldRobots,
-  LEASES_GONE_MS_MAX,
+  LEASE_RELEASE_TIMEOUT_MS,
   waitForLeases,
 } from "./wait_for_leases.ts";
 
@@ -60,7 +60,7 @@ async function perform(run: RunName, flags: Flags): Promise<void> {
   }
   if (left.size > 0) {
     throw new UserError(
-      `some robots of ${run} are still running after ${LEASES_GONE_MS_MAX} ms: ${describeHolders(left)}`,
+      `some robots of ${run} are still running after ${LEASE_RELEASE_TIMEOUT_MS} ms: ${describeHolders(left)}`,
     );
   }
 }

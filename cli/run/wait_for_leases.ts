@@ -9,8 +9,11 @@ import type { RunStore } from "../../robots/redis/run_store.ts";
 import type { RobotId } from "../../robots/engine/ids.ts";
 import { sortRobots } from "../../coordinator/run/host/robot_order.ts";
 
-/** Allows 2.5 s for robots to exit, plus time for unreleased leases to expire. */
-export const LEASES_GONE_MS_MAX = 2500 + LEASE_MS + 1000;
+/**
+ * How long to wait for all leases to end: 2.5 s for the robots to exit, plus time for unreleased
+ * leases to expire.
+ */
+export const LEASE_RELEASE_TIMEOUT_MS = 2500 + LEASE_MS + 1000;
 
 export async function heldRobots(store: RunStore): Promise<Map<RobotId, string>> {
   const robots = sortRobots(await store.slots());
@@ -21,7 +24,7 @@ export async function heldRobots(store: RunStore): Promise<Map<RobotId, string>>
 /** Waits until no leases remain. Returns the leases still held at the timeout. */
 export function waitForLeases(store: RunStore): Promise<Map<RobotId, string>> {
   return pollUntil(
-    LEASES_GONE_MS_MAX,
+    LEASE_RELEASE_TIMEOUT_MS,
     () => heldRobots(store),
     ({ size }) => size === 0,
   );

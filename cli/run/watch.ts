@@ -36,15 +36,19 @@ const MEMBER = /^\[?[\w.:-]+\]?:\d{1,5}$/;
 
 export function watchCommand(): Command {
   return new Command("watch")
-    .description("Show a run, a mesh or stored test results in the browser until Ctrl-C.")
+    .description(
+      "Show a run, a mesh cluster or saved test results in the browser. Press Ctrl-C to stop.",
+    )
     .argument(
       "[target]",
-      "run name, HOST:PORT of a mesh member, or directory (default: the newest run)",
+      "run name, HOST:PORT of a mesh node, or results directory (default: the most recent run)",
     )
     .addOption(portOption())
     .addOption(addressOption())
     .addOption(controlOption())
-    .addOption(new Option("--key-file <file>", "mesh encryption keys, one per line"))
+    .addOption(
+      new Option("--key-file <file>", "file containing the mesh's encryption keys, one per line"),
+    )
     .addOption(redisOption())
     .addOption(dirOption())
     .addHelpText(
@@ -66,7 +70,10 @@ viewers need the token in the printed URL.`,
 }
 
 export const controlOption = (): Option =>
-  new Option("--control", "allow killing robots and changing faults from the page");
+  new Option(
+    "--control",
+    "allow viewers of the web page to kill robots and change the injected faults",
+  );
 
 async function perform(target: string | undefined, flags: Flags): Promise<void> {
   if (target === undefined) return showRecorded(await newestIn(flags.dir), flags);

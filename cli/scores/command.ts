@@ -13,7 +13,7 @@ import { choiceOption } from "../shared/shared_options.ts";
 import { onSignals } from "../shared/signals.ts";
 import { address, type Address, robotId, integerInRange } from "../shared/values.ts";
 
-/** A longer interval would effectively disable anti-entropy. */
+/** Maximum value of `--interval-ms`. A longer interval would effectively disable anti-entropy. */
 const INTERVAL_MS_MAX = 3_600_000;
 
 interface Flags extends Omit<ScoresOptions, keyof Address | "token" | "keys" | "tls"> {
@@ -37,7 +37,10 @@ export function scoresCommand(): Command {
         .default(address("localhost:8081"), "localhost:8081"),
     )
     .addOption(
-      new Option("--peers <addresses>", "seed peers, as host:port,host:port")
+      new Option(
+        "--peers <addresses>",
+        "comma-separated host:port addresses of other nodes to connect to",
+      )
         .argParser(parseAddresses)
         .default([], "none"),
     )
@@ -48,7 +51,7 @@ export function scoresCommand(): Command {
       ).argParser(validateAddress),
     )
     .addOption(
-      new Option("--interval-ms <ms>", "anti-entropy interval")
+      new Option("--interval-ms <ms>", "milliseconds between anti-entropy syncs with a peer")
         .argParser(integerInRange(10, INTERVAL_MS_MAX))
         .default(2000),
     )
@@ -58,18 +61,38 @@ export function scoresCommand(): Command {
         .default(4),
     )
     .addOption(
-      choiceOption("--merge <rule>", "how a player's scores are merged", SCORE_RULES, "last"),
+      choiceOption(
+        "--merge <rule>",
+        "rule for combining multiple scores for the same player",
+        SCORE_RULES,
+        "last",
+      ),
     )
-    .addOption(new Option("--dir <directory>", "data directory (default: in memory)"))
+    .addOption(
+      new Option(
+        "--dir <directory>",
+        "directory in which to persist scores (default: keep scores in memory only)",
+      ),
+    )
     .addOption(
       new Option("--token-file <file>", "file containing the bearer token required for writes"),
     )
-    .addOption(new Option("--key-file <file>", "file of cluster encryption keys, one per line"))
+    .addOption(
+      new Option(
+        "--key-file <file>",
+        "file containing the cluster's encryption keys, one per line",
+      ),
+    )
     .addOption(new Option("--tls-cert <file>", "serve HTTPS with this certificate (PEM)"))
     .addOption(new Option("--tls-key <file>", "TLS private key (PEM)"))
-    .addOption(new Option("--no-get-updates", "accept score updates only by POST"))
     .addOption(
-      new Option("--players-max <n>", "maximum number of players")
+      new Option(
+        "--no-get-updates",
+        "accept score updates only in POST requests, not in GET requests",
+      ),
+    )
+    .addOption(
+      new Option("--players-max <n>", "maximum number of players on the leaderboard")
         .argParser(count)
         .default(1_000_000),
     )
@@ -82,7 +105,7 @@ export function scoresCommand(): Command {
     .addHelpText(
       "after",
       `
-Examples, in three terminals:
+Examples (run each server in its own terminal):
   hearsay scores --id node1 --addr localhost:8081 --peers localhost:8082,localhost:8083
   hearsay scores --id node2 --addr localhost:8082 --peers localhost:8081,localhost:8083
   hearsay scores --id node3 --addr localhost:8083 --peers localhost:8081,localhost:8082

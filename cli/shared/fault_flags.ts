@@ -40,18 +40,21 @@ export function faultOptions(): Option[] {
     option("--duplicate <rate>", "fraction of messages to duplicate"),
     option(
       "--duplicate-count <n>",
-      "total deliveries of a duplicated message (default: 2)",
+      "number of times that a duplicated message is delivered (default: 2)",
       copies,
     ),
     option(
       "--delay-ms <n>",
-      "delay messages by n to 2n milliseconds",
+      "delay each message by between n and 2n milliseconds",
       integerInRange(0, DELAY_MS_MAX),
     ),
     option("--corrupt <rate>", "fraction of messages to corrupt by changing one byte"),
     option("--truncate <rate>", "fraction of messages to truncate"),
     option("--reorder <rate>", "fraction of messages to reorder"),
-    option("--saturate <rate>", "fraction of messages to reject as if the inbox were full"),
+    option(
+      "--saturate <rate>",
+      "fraction of messages to reject as if the receiver's inbox were full",
+    ),
   ];
 }
 

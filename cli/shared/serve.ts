@@ -17,9 +17,12 @@ interface Flags {
 
 export function serveCommand(): Command {
   return new Command("serve")
-    .description("Serve stored test results over HTTP until Ctrl-C.")
+    .description("Serve saved test results over HTTP. Press Ctrl-C to stop.")
     .addOption(
-      new Option("--store <directory>", "results directory of hearsay test").default("store"),
+      new Option(
+        "--store <directory>",
+        "directory containing the results saved by 'hearsay test'",
+      ).default("store"),
     )
     .addOption(portOption())
     .addOption(addressOption())

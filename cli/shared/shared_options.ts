@@ -21,16 +21,21 @@ export const redisOption = (): Option =>
   );
 
 export const dirOption = (): Option =>
-  new Option("--dir <directory>", "results directory").default("runs").env("HEARSAY_DIR");
+  new Option("--dir <directory>", "directory in which the results of runs are stored")
+    .default("runs")
+    .env("HEARSAY_DIR");
 
 export const hostNameOption = (): Option =>
-  new Option("--host-name <name>", "host name reported to other processes")
+  new Option(
+    "--host-name <name>",
+    "name that identifies this machine to the other processes in the run",
+  )
     .argParser(hostName)
     .default(hostname())
     .env("HEARSAY_HOST_NAME");
 
 export const logLevelOption = (): Option =>
-  new Option("--log-level <level>", "minimum level logged to stderr")
+  new Option("--log-level <level>", "minimum severity of the log messages written to stderr")
     .choices([...LOG_LEVELS])
     .default("info")
     .env("HEARSAY_LOG_LEVEL");
@@ -45,9 +50,15 @@ export function choiceOption(
 }
 
 export const exchangeOption = (defaultValue: Exchange): Option =>
-  choiceOption("--exchange <mode>", "direction of each gossip exchange", EXCHANGES, defaultValue);
+  choiceOption(
+    "--exchange <mode>",
+    "whether robots push updates to peers, pull updates from peers, or both",
+    EXCHANGES,
+    defaultValue,
+  );
 
-export const jsonOption = (): Option => new Option("--json", "print one JSON object on stdout");
+export const jsonOption = (): Option =>
+  new Option("--json", "print the result to stdout as a single JSON object");
 
 /**
  * Reads a boolean environment variable: `1` and `true` are true; unset, empty, `0` and `false` are
@@ -63,8 +74,8 @@ export function booleanFromEnv(name: string): boolean {
 }
 
 /**
- * Finds the Redis of an existing run: the configured URL, or else the one recorded in the run's
- * results directory.
+ * Finds the Redis server of an existing run. Uses the configured URL if there is one, and otherwise
+ * the URL recorded in the run's results directory.
  *
  * @throws UserError if Redis is unreachable.
  */
@@ -83,7 +94,8 @@ export async function redisOfRun(
       );
     }
     if (recorded?.hasEnded !== true) throw error;
-    // Usually the run used a private Redis, which exited with it.
+    // This usually means that the run started its own Redis server, which exited when the run
+    // ended.
     const results = `its results are in ${recorded.directory}`;
     throw new UserError(`run ${run} has ended and its Redis is no longer reachable: ${results}`);
   }

@@ -11,7 +11,10 @@ import { constants } from "node:os";
  */
 const DEBOUNCE_MS = 500;
 
-/** The workbench replaces `process.exit` while nodes run. */
+/**
+ * The original `process.exit`, saved because `hearsay test` replaces it while the nodes under test
+ * are running.
+ */
 const exit = process.exit.bind(process);
 
 /**
@@ -22,7 +25,7 @@ export function onSignals(interrupt: (signal: string) => void): () => void {
   const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
   let firstMs: number | undefined;
   const listener = (signal: NodeJS.Signals): void => {
-    // The workbench replaces `performance`, but not `process.uptime`.
+    // Use `process.uptime()`, because `hearsay test` replaces the global `performance` object.
     const nowMs = process.uptime() * 1000;
     if (firstMs === undefined) {
       firstMs = nowMs;
@@ -54,7 +57,10 @@ export class Interruption {
     return this.#abort.signal;
   }
 
-  /** 128 plus the signal number, by shell convention, or `undefined` if no signal was received. */
+  /**
+   * Exit code for the received signal (128 plus the signal number, as in shells), or `undefined` if
+   * no signal was received.
+   */
   get exitCode(): number | undefined {
     return this.#received === undefined ? undefined : 128 + constants.signals[this.#received];
   }

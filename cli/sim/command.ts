@@ -34,40 +34,63 @@ export function simCommand(environment: SimEnvironment = {}): Command {
   const count = integerInRange(1, ROBOTS_MAX);
   const time = integerInRange(1, VIRTUAL_MS_MAX);
   const command = new Command("sim")
-    .description("Simulate runs in virtual time, check invariants, and shrink and replay failures.")
+    .description(
+      "Simulate runs in virtual time and check invariants. Failures are minimized and saved for replay.",
+    )
     .option(
       "--system <name>",
-      "secret, mesh, scores, chat, or the path to a custom system",
+      "system to simulate: 'secret', 'mesh', 'scores', 'chat' or the path to your own module",
       "secret",
     )
-    .option("--robots <n>", "number of robots", count, robots)
+    .option("--robots <n>", "number of robots to simulate", count, robots)
     .option("--words <n>", "number of words in the secret", integerInRange(1, WORDS_MAX), words)
     .option("--copies <n>", "number of robots that start with each word (default: 2)", count)
-    .addOption(new Option("--seed <text>", "random seed").default(seed).conflicts("seeds"))
-    .option("--seeds <range>", "run every seed in a range, such as 1..60000", seedRange)
+    .addOption(
+      new Option("--seed <text>", "random seed; the same seed always produces the same run")
+        .default(seed)
+        .conflicts("seeds"),
+    )
+    .option(
+      "--seeds <range>",
+      "run one simulation for each seed in a range, such as 1..60000",
+      seedRange,
+    )
     .option(
       "--jobs <n>",
-      "worker threads (default: number of CPU cores)",
+      "number of worker threads (default: number of CPU cores)",
       integerInRange(1, JOBS_MAX),
     )
     .addOption(exchangeOption(exchange))
     .addOption(
-      new Option("--strategy <name>", "reconciliation strategy (default: exchange bitsets)")
+      new Option(
+        "--strategy <name>",
+        "set reconciliation algorithm that robots use to find missing words (default: exchange bitsets)",
+      )
         .choices(WORD_STRATEGIES)
         .conflicts(["exchange", "model"]),
     )
-    .option("--fanout <n>", "peers contacted per gossip tick", integerInRange(1, 100), fanout)
-    .option("--gossip-ms <n>", "gossip interval", integerInRange(1, 60_000), gossipMs)
+    .option(
+      "--fanout <n>",
+      "number of peers that each robot contacts per gossip round",
+      integerInRange(1, 100),
+      fanout,
+    )
+    .option(
+      "--gossip-ms <n>",
+      "virtual milliseconds between gossip rounds",
+      integerInRange(1, 60_000),
+      gossipMs,
+    )
     .option(
       "--quiet-ms <n>",
-      "time without new words before a robot reports done",
+      "milliseconds that a robot must go without learning a new word before it reports that it is done",
       integerInRange(0, VIRTUAL_MS_MAX),
       quietMs,
     )
     .addOption(
       new Option(
         "--faults <file>",
-        "fault plan (JSON), appended to the rules from fault flags",
+        "JSON file describing faults to inject in addition to those set by flags such as --loss",
       ).conflicts("swarm"),
     )
     .option("--swarm", "generate random faults and settings from each seed");
@@ -75,20 +98,23 @@ export function simCommand(environment: SimEnvironment = {}): Command {
   return command
     .option(
       "--fault-ms <n>",
-      "time at which faults end (default: end of the plan, or 10 gossip periods)",
+      "stop injecting faults after n ms (default: when the fault plan ends, or after 10 gossip rounds)",
       time,
     )
     .addOption(
       choiceOption(
         "--model <name>",
-        "simulation model; vector runs synchronous rounds",
+        "simulation model; 'vector' uses simplified synchronous rounds for very large clusters",
         ["engine", "vector"],
         "engine",
       ),
     )
     .option("--replay <file>", "replay a saved failure step by step")
-    .option("--no-shrink", "save the first failure without shrinking it")
-    .option("--out <file>", "replay file to write (default: runs/sim-<seed>.json)")
+    .option("--no-shrink", "save the first failing scenario as is, without minimizing it")
+    .option(
+      "--out <file>",
+      "file in which to save a failing scenario for replay (default: runs/sim-<seed>.json)",
+    )
     .option("--trace", "print every step of a single run")
     .option("--report <file>", "write an HTML report of a single run")
     .addOption(jsonOption())
@@ -99,12 +125,12 @@ Examples:
   hearsay sim                                        one run without faults
   hearsay sim --robots 100 --loss 0.3 --seed 7       reproducible run with 30% loss
   hearsay sim --seeds 1..60000 --swarm               random faults for each seed
-  hearsay sim --faults plan.json --seeds 1..1000     same plan format as hearsay run
+  hearsay sim --faults plan.json --seeds 1..1000     run a fault plan with 1,000 seeds
   hearsay sim --robots 5 --words 8 --trace           print every step
   hearsay sim --replay runs/sim-7.json               replay a failure
   hearsay sim --loss 0.3 --report run.html           write an interactive report
   hearsay sim --system ./counter.ts --swarm          custom system (docs/systems.md)
-  hearsay sim --robots 1000000 --model vector        synchronous rounds, loss only
+  hearsay sim --robots 1000000 --model vector        simulate a million robots in synchronous rounds
 
 The first failing run is shrunk to a minimal scenario and saved as a replay file.
 Exit codes: 0 success, 1 violation found, 2 usage error, 130 interrupted.`,

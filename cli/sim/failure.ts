@@ -27,7 +27,7 @@ import type { Scenario } from "../../coordinator/simulator/world/scenario.ts";
 import { SECRET } from "./request.ts";
 import { relativeSystemPath } from "./system.ts";
 
-const SHRINK_MS_MAX = 60_000;
+const SHRINK_TIMEOUT_MS = 60_000;
 
 export interface FailureOptions extends SimThreadOptions {
   readonly shrink: boolean;
@@ -59,7 +59,7 @@ export async function saveFailure(
   let best: ShrunkScenario | undefined;
   const search = shrink(failing, {
     attemptsMax: shouldShrink ? SHRINK_ATTEMPTS_MAX : 0,
-    shouldStop: () => signal.aborted || elapsedMs() > SHRINK_MS_MAX,
+    shouldStop: () => signal.aborted || elapsedMs() > SHRINK_TIMEOUT_MS,
     onSmaller(smaller) {
       best = smaller;
       const note = `shrunk to ${describeSize(best.scenario)}`;
@@ -73,7 +73,8 @@ export async function saveFailure(
       return outcome;
     });
   } catch (error) {
-    // If a candidate crashes the worker, keep the smallest failure so far.
+    // If a smaller scenario crashes the worker thread, stop shrinking and keep the smallest failure
+    // found so far.
     if (!(error instanceof WorkerExitError)) throw error;
   } finally {
     await thread.terminate();

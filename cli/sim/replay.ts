@@ -34,7 +34,7 @@ import {
 } from "./request.ts";
 
 /** Options allowed with --replay. All other settings come from the file. */
-const WITH_REPLAY = new Set(["replay", "json", "report"]);
+const OPTIONS_ALLOWED_WITH_REPLAY = new Set(["replay", "json", "report"]);
 
 /** Output buffer size. A trace may have many thousands of lines. */
 const CHUNK_CHARS = 1 << 16;
@@ -50,7 +50,7 @@ export async function replayFailure(
   { json = false, report }: SimFlags,
   environment: SimEnvironment,
 ): Promise<number> {
-  const conflicting = findExplicitOption(command, (name) => !WITH_REPLAY.has(name));
+  const conflicting = findExplicitOption(command, (name) => !OPTIONS_ALLOWED_WITH_REPLAY.has(name));
   if (conflicting !== undefined) {
     throw new UserError(
       `cannot use ${conflicting} with --replay: all settings come from the replay file`,
@@ -156,7 +156,8 @@ function isReproduced(
   { violation, trace }: ScenarioReplay,
   { violations, traceHash }: SimulationOutcome,
 ): boolean {
-  // An identical trace counts even if the message has been reworded since the recording.
+  // If the trace hash is identical, treat the violation as reproduced even if its message has been
+  // reworded since it was recorded.
   return violations.some(
     ({ checker, what }) =>
       checker === violation.checker && (what === violation.what || traceHash === trace),

@@ -44,7 +44,8 @@ function reportJson(
   failure: SavedFailure | undefined,
 ): unknown {
   const { base } = series;
-  // Keep the fraction: a large run takes minutes, so an integer rate would round to 0.
+  // Do not round the rate to an integer: a large run takes minutes, so its rate per second would
+  // round to 0.
   const perSecond = (count: number): number =>
     Number(((count * 1000) / Math.max(1, elapsedMs)).toPrecision(6));
   return {
@@ -96,7 +97,7 @@ function reportLines(
     ...field("rounds", [roundsText(tally, goal)]),
     ...field("messages", [
       formatThousands(tally.messages) +
-        (isSecret ? `, ${formatThousands(tally.payloads)} of them with words` : ""),
+        (isSecret ? `, ${formatThousands(tally.payloads)} of which carried words` : ""),
     ]),
     ...field("starts", [formatThousands(tally.generations)]),
     ...(isSecret
@@ -193,7 +194,10 @@ function warnings({ series }: Simulation, tally: Tally): string[] {
   return never.length > 0 ? [`note: these faults never fired: ${never.join(", ")}`] : [];
 }
 
-/** Lists the rules that never fired: as descriptions for a fixed plan, or as kinds for a swarm. */
+/**
+ * Lists the fault rules that were never triggered. Returns rule descriptions for a fixed plan, or
+ * fault kinds if `--swarm` generated the plans.
+ */
 function neverFired(plan: FaultPlan | undefined, tally: Tally): string[] {
   if (tally.runs === 0) return [];
   if (plan === undefined) {

@@ -47,7 +47,7 @@ export interface SimFlags
   readonly json?: boolean;
 }
 
-/** Overrides for tests. */
+/** Settings that tests can override. */
 export interface SimEnvironment {
   /** A module that exports `simulate`. */
   readonly simulator?: URL;
@@ -66,7 +66,7 @@ export interface Simulation {
 
 export const SECRET = DEFAULT_SCENARIO.system;
 
-/** Flags that apply only to the secret simulation. */
+/** Flags that apply only to `--system secret`, the default system. */
 const SECRET_ONLY_FLAGS = new Set([
   "words",
   "copies",
@@ -79,13 +79,16 @@ const SECRET_ONLY_FLAGS = new Set([
 
 const COPIES_DEFAULT = 2;
 
-/** Default duration of faults in gossip periods: about as long as a run without faults. */
+/**
+ * Default duration of fault injection, in gossip intervals. This is about as long as a fault-free
+ * run takes to converge.
+ */
 const FAULT_PERIODS_DEFAULT = 10;
 
 /** Fraction of total memory that simulations may use. */
 const MEMORY_FRACTION = 0.8;
 
-/** Heap size relative to the estimated need, leaving headroom for the garbage collector. */
+/** Multiplier applied to the estimated heap usage to leave headroom for the garbage collector. */
 const HEAP_FACTOR = 1.5;
 
 /**
@@ -111,14 +114,16 @@ export async function checkSimulation(
 ): Promise<Simulation> {
   const { robots, copies, seeds, seed, swarm, out } = flags;
   if (copies !== undefined && copies > robots) {
-    throw usage(`--copies must not exceed --robots, got ${copies} copies and ${robots} robots`);
+    throw usageError(
+      `--copies must not exceed --robots, got ${copies} copies and ${robots} robots`,
+    );
   }
   for (const name of ["trace", "report"] as const) {
     if (flags[name] === undefined || seeds === undefined) continue;
-    throw usage(`cannot use --${name} with --seeds: select a single run with --seed`);
+    throw usageError(`cannot use --${name} with --seeds: select a single run with --seed`);
   }
   if (flags.report !== undefined && flags.model === "vector") {
-    throw usage("cannot use --report with --model vector: the model does not record messages");
+    throw usageError("cannot use --report with --model vector: the model does not record messages");
   }
   checkSystemFlags(command, flags);
   const base = scenarioOf(flags, await plannedFaults(flags));
@@ -142,12 +147,15 @@ export async function checkSimulation(
   };
 }
 
-/** @throws UserError (exit code 2) if a secret-only option is used with another system. */
+/**
+ * @throws UserError (exit code 2) if an option that requires `--system secret` is used with another
+ *   system.
+ */
 function checkSystemFlags(command: Command, { system }: SimFlags): void {
   if (system === SECRET) return;
   const conflicting = findExplicitOption(command, (name) => SECRET_ONLY_FLAGS.has(name));
   if (conflicting === undefined) return;
-  throw usage(
+  throw usageError(
     `cannot use ${conflicting} with --system ${system}: the option applies only to --system secret`,
   );
 }
@@ -168,7 +176,7 @@ async function checkFile(path: string): Promise<void> {
   try {
     await checkOutput(resolve(path));
   } catch (error) {
-    throw error instanceof UserError ? usage(error.message) : error;
+    throw error instanceof UserError ? usageError(error.message) : error;
   }
 }
 
@@ -191,10 +199,11 @@ export function checkScenario(
 function scenarioOf(flags: SimFlags, plan: FaultPlan): Scenario {
   const { system, robots, words, exchange, fanout, gossipMs, quietMs, faultMs } = flags;
   const defaultMs = FAULT_PERIODS_DEFAULT * gossipMs;
-  // Other systems always need a fault phase, because client operations run only during that phase.
+  // Systems other than `secret` always need a fault injection phase, because their client
+  // operations run only during that phase.
   const faulty = plan.rules.length > 0 || flags.swarm === true || system !== SECRET;
   const faultsMs = faulty
-    ? (faultMs ?? Math.max(...plan.rules.map((rule) => lastMs(rule, defaultMs)), defaultMs))
+    ? (faultMs ?? Math.max(...plan.rules.map((rule) => ruleEndMs(rule, defaultMs)), defaultMs))
     : 0;
   const scenario: Scenario = {
     ...DEFAULT_SCENARIO,
@@ -214,14 +223,14 @@ function scenarioOf(flags: SimFlags, plan: FaultPlan): Scenario {
 }
 
 /** Returns a rule's end time, or `defaultMs` after its start if it is open-ended. */
-function lastMs({ afterMs = 0, untilMs }: Rule, defaultMs: number): number {
+function ruleEndMs({ afterMs = 0, untilMs }: Rule, defaultMs: number): number {
   return untilMs ?? afterMs + defaultMs;
 }
 
 /** @throws UserError (exit code 2) if a rule in the plan can never take effect. */
 function checkPlanFits({ plan, robots, faultsMs }: Scenario, flags: SimFlags): void {
   if (flags.faultMs !== undefined && faultsMs === 0) {
-    throw usage(
+    throw usageError(
       "cannot use --fault-ms without faults: add --swarm, --faults or a flag such as --loss",
     );
   }
@@ -230,7 +239,7 @@ function checkPlanFits({ plan, robots, faultsMs }: Scenario, flags: SimFlags): v
   const ruleBefore = givenFlags(flags).length > 0 ? rulesOf(flags, flags.gossipMs).length : 0;
   for (const [index, { afterMs = 0 }] of plan.rules.entries()) {
     if (afterMs < faultsMs) continue;
-    throw usage(
+    throw usageError(
       `cannot use ${source}: rules[${index - ruleBefore}] starts at ${afterMs} ms, but faults end at ${faultsMs} ms; increase --fault-ms`,
     );
   }
@@ -244,7 +253,9 @@ function checkNames(
   const named = [...robotsInPlan(plan), ...skippedTicks.map(({ robot }) => robotName(robot))];
   const unknownRobot = named.find((name) => !isRobot(name, robots));
   if (unknownRobot === undefined) return;
-  throw usage(`cannot use ${source}: unknown robot ${unknownRobot}, expected r1 to r${robots}`);
+  throw usageError(
+    `cannot use ${source}: unknown robot ${unknownRobot}, expected r1 to r${robots}`,
+  );
 }
 
 function isRobot(name: string, robots: number): boolean {
@@ -257,15 +268,15 @@ function checkTime(scenario: Scenario): void {
   const slack = scenario.plan.rules.length > 0 ? DELAY_MS_MAX : 0;
   const neededMs = endMsMax(scenario) + slack;
   if (neededMs <= VIRTUAL_MS_MAX) return;
-  throw usage(
+  throw usageError(
     `cannot simulate ${formatThousands(Math.ceil(neededMs / 1000))} s of virtual time: the limit is ${formatThousands(Math.floor(VIRTUAL_MS_MAX / 1000))} s; reduce --gossip-ms, --quiet-ms or --fault-ms`,
   );
 }
 
 /**
- * Returns the number of workers, limited by memory.
+ * Returns the number of worker threads to use, limited by the available memory.
  *
- * @throws UserError (exit code 2) if even one simulation does not fit.
+ * @throws UserError (exit code 2) if there is not enough memory for even one simulation.
  */
 function jobsFor(base: Scenario, flags: SimFlags, memoryBytes: number): number {
   const requested = flags.jobs ?? availableParallelism();
@@ -278,7 +289,7 @@ function jobsFor(base: Scenario, flags: SimFlags, memoryBytes: number): number {
 function checkMemory(scenario: Scenario, memoryBytes: number): void {
   const needed = bytesNeeded(scenario);
   if (needed <= memoryBytes) return;
-  throw usage(
+  throw usageError(
     `cannot simulate ${formatThousands(scenario.robots)} robots with ${formatThousands(scenario.words)} words: about ${gigabytes(needed)} needed, ${gigabytes(memoryBytes)} available; reduce --robots or --words`,
   );
 }
@@ -292,6 +303,6 @@ function gigabytes(bytes: number): string {
   return `${(bytes / 1e9).toFixed(1)} GB`;
 }
 
-function usage(message: string): UserError {
+function usageError(message: string): UserError {
   return new UserError(message, 2);
 }

@@ -1,5 +1,6 @@
 /**
- * Default mode of `hearsay sim`: runs the seeds, shrinks the first failure and prints a report.
+ * Default mode of `hearsay sim`: runs one simulation per seed, shrinks the first failure and prints
+ * a report.
  *
  * @module
  */
@@ -76,7 +77,7 @@ async function saveFirstFailure(
   return saveFailure(scenario, { ...options, heapMb, progress });
 }
 
-/** Reports why the sweep is incomplete, and how to continue. */
+/** Prints why some seeds were not simulated and how to resume. */
 function printIncomplete(
   command: Command,
   { series, seeds }: Simulation,

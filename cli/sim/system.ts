@@ -24,7 +24,7 @@ export function relativeSystemPath(directory: string, system: string): string {
 }
 
 /**
- * Returns the module URL of a system, or `undefined` for the secret simulation.
+ * Returns the module URL of a system, or `undefined` for the default `secret` system.
  *
  * @param directory Base directory for relative paths.
  * @throws UserError (exit code 2) if the module cannot be loaded or does not export a system.

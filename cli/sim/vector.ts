@@ -1,5 +1,5 @@
 /**
- * `hearsay sim --model vector`: synchronous rounds for very large clusters.
+ * `hearsay sim --model vector`: simulates very large clusters in synchronous rounds.
  *
  * @module
  */
@@ -57,7 +57,7 @@ export function simulateRounds({ series, seedsText }: Simulation, flags: SimFlag
     rounds === undefined ? "never converged" : `converged after ${pluralize(rounds, "round")}`;
   process.stdout.write(
     `seed ${seedsText}: ${pluralize(robots, "robot")}, ${pluralize(words, "word")}, ${exchange}: ${text}\n` +
-      `messages    ${formatThousands(messages)}, ${formatThousands(payloads)} of them with words\n` +
+      `messages    ${formatThousands(messages)}, ${formatThousands(payloads)} of which carried words\n` +
       `time        ${seconds(elapsedMs)}\n` +
       `trace       ${traceHash}\n`,
   );
@@ -67,7 +67,7 @@ export function simulateRounds({ series, seedsText }: Simulation, flags: SimFlag
 const MODEL_LIMITS =
   "the model supports only one seed, fanout 1 and a single loss rule for all messages or all updates";
 
-/** The first option that the model does not support. */
+/** Returns the first option that the vector model does not support, if any. */
 function findUnsupportedOption(flags: SimFlags): string | undefined {
   const { seeds, swarm, trace, fanout, faultMs, out, jobs, shrink } = flags;
   if (seeds !== undefined) return "--seeds";

@@ -31,34 +31,52 @@ export function testCommand(): Command {
     .addOption(
       new Option(
         "--bin <file>",
-        "node executable that communicates over stdin and stdout",
+        "executable to test; it must exchange Maelstrom messages over stdin and stdout",
       ).conflicts("module"),
     )
-    .option("--module <file>", "TypeScript node module, run in virtual time")
+    .option(
+      "--module <file>",
+      "TypeScript module to test; its nodes are simulated with a virtual clock",
+    )
     .option(
       "--node-count <n>",
-      "number of nodes, named n0, n1, ... (overrides other names)",
+      "number of nodes, named n0, n1, ... (overrides --node, --nodes and --nodes-file)",
       integerInRange(1, NODES_MAX),
     )
     .option("--nodes <names>", "comma-separated node names (default: n1,n2,n3,n4,n5)")
-    .option<string[] | undefined>("-n, --node <name>", "node name (repeatable)", (name, names) => [
-      ...(names ?? []),
-      name,
-    ])
+    .option<string[] | undefined>(
+      "-n, --node <name>",
+      "name of a node to start (repeatable)",
+      (name, names) => [...(names ?? []), name],
+    )
     .option("--nodes-file <file>", "file with one node name per line")
     .option(
       "--time-limit <s>",
-      "test duration in seconds, excluding final reads",
+      "number of seconds for which clients send requests, not counting the final verification reads",
       seconds,
       plan.timeLimitMs / 1000,
     )
-    .option("--rate <n>", "total operations per second", numberInRange(0, 1_000_000), plan.rate)
-    .option("--concurrency <n>", "concurrent clients; 4n means four per node", "1n")
-    .option("--latency <ms>", "mean message latency", numberInRange(0, 60_000), latency.meanMs)
+    .option(
+      "--rate <n>",
+      "number of operations per second across all clients",
+      numberInRange(0, 1_000_000),
+      plan.rate,
+    )
+    .option(
+      "--concurrency <n>",
+      "number of concurrent clients; add the suffix 'n' for a per-node count, as in 4n",
+      "1n",
+    )
+    .option(
+      "--latency <ms>",
+      "average network latency per message, in milliseconds",
+      numberInRange(0, 60_000),
+      latency.meanMs,
+    )
     .addOption(
       choiceOption(
         "--latency-dist <shape>",
-        "latency distribution",
+        "probability distribution of message latency",
         LATENCY_DISTRIBUTIONS,
         latency.distribution,
       ),
@@ -66,42 +84,60 @@ export function testCommand(): Command {
     .addOption(deliveryOption(plan.delivery))
     .option("--loss <fraction>", "fraction of node-to-node messages to drop", rate, 0)
     .option("--duplicate <fraction>", "fraction of node-to-node messages to duplicate", rate, 0)
-    .option("--faults <file>", "JSON fault plan (see docs/faults.md)")
-    .option("--nemesis <faults>", `faults to inject: ${FAULT_KINDS.join(", ")}`, parseFaultList)
+    .option("--faults <file>", "JSON file describing the faults to inject (see docs/faults.md)")
+    .option(
+      "--nemesis <faults>",
+      `comma-separated list of faults to inject: ${FAULT_KINDS.join(", ")}`,
+      parseFaultList,
+    )
     .option(
       "--nemesis-interval <s>",
-      "mean interval between nemesis events",
+      "average number of seconds between fault injection events",
       seconds,
       nemesis.intervalMs / 1000,
     )
     .addOption(
       choiceOption(
         "--topology <shape>",
-        "topology for the broadcast workload",
+        "network topology for the broadcast workload",
         TOPOLOGIES,
         plan.topology,
       ),
     )
-    .option("--availability <fraction>", "required success rate: 0 to 1, or total")
+    .option(
+      "--availability <fraction>",
+      "fraction of operations that must succeed, from 0 to 1, or 'total' for all of them",
+    )
     .option("--consistency-models <names>", "consistency models to check", "strict-serializable")
-    .option("--key-count <n>", "number of active keys", count)
-    .option("--max-txn-length <n>", "maximum operations per transaction", count, plan.maxTxnLength)
+    .option("--key-count <n>", "number of keys that the workload uses at any one time", count)
+    .option(
+      "--max-txn-length <n>",
+      "maximum number of operations per transaction",
+      count,
+      plan.maxTxnLength,
+    )
     .option(
       "--max-writes-per-key <n>",
-      "writes before a key is replaced",
+      "number of writes to a key before the workload switches to a new key",
       count,
       plan.maxWritesPerKey,
     )
-    .option("--seed <text>", "random seed (default: random)")
-    .option("--runs <n>", "number of runs, with consecutive seeds", count, 1)
+    .option(
+      "--seed <text>",
+      "random seed for reproducing a test (default: generated automatically)",
+    )
+    .option("--runs <n>", "number of times to run the test, using consecutive seeds", count, 1)
     .option("--test-count <n>", "alias for --runs", count)
-    .option("--expect <list>", 'metric thresholds, e.g. "servers.msgs-per-op<30,p50<400,max<600"')
+    .option(
+      "--expect <list>",
+      'fail unless the metrics meet these thresholds, e.g. "servers.msgs-per-op<30,p50<400,max<600"',
+    )
     .addOption(strictOption())
     .option("--compat", "apply the same checks as Maelstrom (default)")
-    .option("--store <dir>", "results directory", "store")
+    .option("--store <dir>", "directory in which to save test results", "store")
     .option("--no-store", "do not save results")
-    .option("--no-shrink", "do not shrink a failing --module test")
-    .option("--replay <file>", "replay a shrunk failure from its case.json")
+    .option("--no-shrink", "do not reduce a failing --module test to a minimal test case")
+    .option("--replay <file>", "replay a failing test from its saved case.json file")
     .option("--log-stderr", "print the nodes' stderr")
     .option("--log-net-send", "log every sent message")
     .option("--log-net-recv", "log every received message")
@@ -118,11 +154,11 @@ Examples:
   hearsay test -w g-set --module ./set.ts --faults plan.json     apply a fault plan
   hearsay test -w kafka --module ./kafka.ts --runs 100        run 100 seeds
   hearsay test -w lin-kv --module ./kv.ts --seed 42 -- --eager   pass --eager to the nodes
-  hearsay test --replay store/latest/case.json                replay a shrunk failure
+  hearsay test --replay store/latest/case.json                replay a saved failure
 
 --bin runs the nodes as processes in real time: a seed gives the same operations and faults, but not
 the same timing. --module runs a TypeScript module in virtual time: a seed gives the same run.
-Exit code: 0 valid, 1 invalid, 2 unknown or usage error, 130 interrupted.`,
+Exit code: 0 test passed, 1 test failed, 2 inconclusive result or usage error, 130 interrupted.`,
     )
     .action(async (args: string[], flags: TestFlags) => {
       for (const line of ignoredOptionWarnings(command)) process.stderr.write(`${line}\n`);
@@ -141,7 +177,7 @@ export const strictOption = (): Option =>
 export const deliveryOption = (defaultMode: Delivery): Option =>
   choiceOption(
     "--delivery <mode>",
-    "deliver on time, or with Maelstrom's head-of-line blocking",
+    "'exact' delivers each message when it is due; 'maelstrom' imitates Maelstrom, where a slow message can delay later ones",
     DELIVERIES,
     defaultMode,
   );

@@ -16,8 +16,8 @@ export interface HangWatch {
   /** Records which node is about to run. */
   acting(node: string): void;
   /**
-   * Enables or disables detection. Disable it once the nodes have stopped, since checking may block
-   * for a long time.
+   * Enables or disables hang detection. Disable it once the nodes have stopped, because checking
+   * the history can block the event loop for a long time.
    */
   arm(isArmed: boolean): void;
   stop(): void;
@@ -39,7 +39,8 @@ export function watchForHangs(nodes: readonly string[]): HangWatch {
   return {
     acting(node) {
       cells[CELLS.acting] = indexes.get(node) ?? 0;
-      // Also count a heartbeat, since thousands of handlers may run within one event loop turn.
+      // Count each handler call as a heartbeat, because thousands of handlers may run before the
+      // heartbeat timer can fire.
       cells[CELLS.beats]! += 1;
     },
     arm(isArmed) {

@@ -7,7 +7,10 @@ import { writeSync } from "node:fs";
 import { workerData } from "node:worker_threads";
 import { CELLS } from "./hang_watch.ts";
 
-/** Hang threshold, far longer than a correct handler takes on a slow machine. */
+/**
+ * How long the event loop must be blocked to count as hung. This is far longer than a correct
+ * handler takes, even on a slow machine.
+ */
 const HANG_MS = 10_000;
 
 const POLL_MS = 500;
@@ -34,6 +37,6 @@ setInterval(() => {
   const node = nodes[cells[CELLS.acting]!] ?? "a node";
   const message = `INVALID: ${node} has blocked the event loop for ${HANG_MS / 1000} s (infinite loop?)`;
   writeSync(STDERR, `hearsay: ${message}\n`);
-  // The blocked main thread cannot handle a catchable signal.
+  // Use SIGKILL, because the blocked main thread cannot run signal handlers.
   process.kill(process.pid, "SIGKILL");
 }, POLL_MS);

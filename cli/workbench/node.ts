@@ -16,13 +16,15 @@ export type NamedPrograms = Readonly<Record<string, NamedProgram>>;
 export function nodeCommand(named: NamedPrograms = PROGRAMS): Command {
   return (
     new Command("node")
-      .description("Run a node program over stdio, for hearsay test or Maelstrom.")
+      .description(
+        "Run a node program that communicates over stdin and stdout, for use with 'hearsay test' or Maelstrom.",
+      )
       .argument(
         "<program>",
         "built-in program name, or a TypeScript or JavaScript module with a default export",
       )
       .argument("[args...]", "arguments available to the program as node.args")
-      // Options after the name belong to the program.
+      // Options that follow the program name are passed through to the program.
       .passThroughOptions()
       .allowUnknownOption()
       .addHelpText(

@@ -32,7 +32,7 @@ import { planOf, replayOf, type TestFlags, withFaultFile } from "./request.ts";
 import { reportSweep, type SweepRow, sweepRow } from "./sweep.ts";
 import { type Target, targetOf } from "./target.ts";
 
-const SHRINK_MS_MAX = 20_000;
+const SHRINK_TIMEOUT_MS = 20_000;
 
 /** Runs the tests and returns the exit code. */
 export async function performTest(flags: TestFlags, args: readonly string[]): Promise<number> {
@@ -111,7 +111,8 @@ class TestCommand {
     const rows: SweepRow[] = [];
     for (let run = 0; run < runs && !this.#signal.aborted; run++) {
       const plan = { ...first, seed: seedAfter(first.seed, run) };
-      // Save only real-time runs, since a module's run can be reproduced from its seed.
+      // Save results only for real-time runs, because a virtual-time run can be reproduced from its
+      // seed.
       const work = (options: SingleRunOptions): Promise<SingleRunResult> =>
         target.program === undefined ? this.#runAndSave(options) : runWithoutSaving(options);
       const failed = rows.filter(({ valid }) => valid !== true).length;
@@ -175,11 +176,12 @@ class TestCommand {
   ): Promise<ShrunkWithMessages | undefined> {
     const { program } = target;
     const { valid, problems } = tested.outcome;
-    // Do not shrink unmet expectations, since a smaller test has different metrics.
+    // Do not shrink a test that only missed an `--expect` threshold, because a smaller test would
+    // have different metrics.
     const isFailure = valid !== true && problems[0]?.anomaly !== "expectation";
     if (!isFailure || program === undefined || !this.#flags.shrink || this.#signal.aborted)
       return undefined;
-    const untilMs = performance.now() + SHRINK_MS_MAX;
+    const untilMs = performance.now() + SHRINK_TIMEOUT_MS;
     const shrunk = await shrink(tested, {
       program,
       shouldStop: () => this.#signal.aborted || performance.now() > untilMs,
@@ -219,7 +221,9 @@ export function randomSeed(): number {
   return Math.floor(Math.random() * 1_000_000_000);
 }
 
-/** Derives a sweep's next seed by incrementing a numeric seed or adding a suffix to any other. */
+/**
+ * Returns the seed for the given run. Numeric seeds are incremented, and other seeds get a suffix.
+ */
 function seedAfter(seed: string, run: number): string {
   if (run === 0) return seed;
   return /^\d{1,15}$/.test(seed) ? String(Number(seed) + run) : `${seed}-${run}`;

@@ -29,7 +29,10 @@ import { failureReport } from "../../coordinator/workbench/report/failure_report
 import type { MessageLookup } from "../../coordinator/workbench/report/failure_lines.ts";
 import type { Target } from "./target.ts";
 
-/** Size limit of messages.jsonl (a few million messages), so that a flood cannot fill the disk. */
+/**
+ * Size limit of messages.jsonl (a few million messages), so that a node that floods the network
+ * cannot fill the disk.
+ */
 const MESSAGES_CHARACTERS_MAX = 500_000_000;
 
 export interface SingleRunOptions {

@@ -1,5 +1,6 @@
 /**
- * Reports a multi-seed sweep: the pass count, the failures and the spread of each metric.
+ * Reports the results of running a test with many seeds: how many passed, which failed, and how
+ * much each metric varied.
  *
  * @module
  */
@@ -15,7 +16,7 @@ const FAILED_SHOWN = 10;
 export interface SweepRow {
   readonly seed: string;
   readonly valid: Verdict;
-  /** The first anomaly: its name and description. */
+  /** Name of the first anomaly found. `what` holds its description. */
   readonly anomaly: string | undefined;
   readonly what: string | undefined;
   readonly directory: string | undefined;

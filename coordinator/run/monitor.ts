@@ -26,12 +26,15 @@ export interface Termination {
   interruption?: string | undefined;
   /** Set if the interruption is a timeout. */
   timeout?: { readonly redisUnavailable: boolean } | undefined;
-  /** The final state, remembered so that a restore after data loss does not revive the run. */
+  /**
+   * The run's final state. It is kept in memory so that a finished run is not restored as running
+   * after Redis loses its data.
+   */
   state?: RunState | undefined;
 }
 
 interface PollResult {
-  /** `undefined` if Redis is unavailable or has lost the run. */
+  /** The run's state, or `undefined` if Redis is unavailable or has lost the run's data. */
   readonly state: RunState | undefined;
   readonly eventCount: number;
   readonly redisUnavailable: boolean;
@@ -106,7 +109,8 @@ export class RunMonitor {
 
   async #poll(): Promise<PollResult> {
     const { store, slots } = this.#context;
-    // Poll the state even if reading events fails, since they use separate connections.
+    // Keep polling the run's state even if reading events fails, since the two use separate
+    // connections.
     const events = await this.#reader.read(POLL_MS).catch(() => sleep(POLL_MS).then(() => []));
     let state: RunState | undefined;
     try {
@@ -149,7 +153,7 @@ export class RunMonitor {
     this.#termination.interruption = `${explainTimeout(this.tally, slots, config)}${outage}`;
   }
 
-  /** Reads the winner from the run's hash if Redis lost the winner's events. */
+  /** Reads the winner from the run's Redis hash if the events that announced it were lost. */
   async #recoverWinner(): Promise<void> {
     if (this.tally.written !== undefined) return;
     const fields = await this.#context.store.runFields().catch(() => undefined);

@@ -12,7 +12,7 @@ export interface RunOptions extends Omit<RunConfig, "version" | "secret" | "copi
   readonly run: RunName;
   readonly copies: number;
   readonly secret: Uint8Array;
-  /** Splits the secret into chunks instead of words. */
+  /** If set, the secret is split into chunks of this size instead of words. */
   readonly chunkBytes: number | undefined;
   /** Fault rules from the flags, followed by those from the plan file. */
   readonly faults: FaultPlan;
@@ -30,9 +30,9 @@ export interface RunOptions extends Omit<RunConfig, "version" | "secret" | "copi
 }
 
 /** The secret used when neither `--secret` nor `--secret-file` is given. */
-export const DEFAULT_SECRET = `Whoever wants to keep a secret must tell it to nobody. These robots do \
-the opposite: each of them was dealt a few words of this text and whispers to one other, now and \
-then, what it knows. Messages get lost, arrive twice, arrive late or arrive in the wrong order, and \
-still, after a little while, one of them knows it all. Nobody was in charge, nobody waited for \
-anybody, and nothing was ever taken back: that is the whole trick, and it is enough.
+export const DEFAULT_SECRET = `This text was split into words and distributed among a group of \
+robots. No robot started with all of it. On every tick, each robot picked a random peer, and the two \
+exchanged the words that the other was missing. Along the way, the network dropped, duplicated and \
+delayed their messages. Even so, they needed no leader and no reliable delivery. A robot only ever \
+adds to what it knows, so repeated gossip is enough to reconstruct the secret.
 `;

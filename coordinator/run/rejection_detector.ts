@@ -12,13 +12,17 @@ import { checkRequirements } from "./redis_server/requirements.ts";
 import { RedisRejectedError } from "../../robots/redis/errors.ts";
 
 /**
- * Probe only after this long without progress. A run that is progressing needs no new connections.
+ * How long a run must be stalled before Redis is probed. Rejected connections do not matter while
+ * the run is making progress.
  */
 const IDLE_MS = 2000;
 
 const PROBE_INTERVAL_MS = 500;
 
-/** How long rejections must persist to end the run. Failovers and connection spikes are shorter. */
+/**
+ * How long Redis must keep rejecting requests before the run fails. This is longer than a typical
+ * failover or connection spike.
+ */
 const REJECTED_MS = 4000;
 
 export class RejectionDetector {
@@ -70,8 +74,8 @@ export class RejectionDetector {
 }
 
 /**
- * Returns a number that changes while robots learn words or a complete robot waits out its quiet
- * period.
+ * Returns a number that keeps changing while the run makes progress: either robots are learning
+ * words, or a robot that has the whole secret is waiting for its quiet period to end.
  */
 function progressOf(tally: RunTally): number {
   const known = [...tally.robots.values()].reduce((sum, robot) => sum + robot.known, 0);

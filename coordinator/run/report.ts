@@ -14,7 +14,9 @@ import type { RunConfig } from "../../robots/redis/run_config.ts";
 import type { RunOptions } from "./options.ts";
 import { reportPage } from "../ui/web/report_page.ts";
 
-/** Placeholder for the secret file in the reproduction command if no winner wrote one. */
+/**
+ * File name to show in the command that reproduces the run, if no robot wrote the secret to a file.
+ */
 const SECRET_PLACEHOLDER = "secret.txt";
 
 export interface RunReportOptions extends Pick<
@@ -82,7 +84,7 @@ export class RunReport {
       : command;
   }
 
-  /** Lists caveats about what the reproduction command cannot reproduce. */
+  /** Lists the caveats to show next to the command that reproduces the run. */
   #reproductionCaveats({ file, restarts }: RunResult): string[] {
     const { hidesSecret, killEveryMs, faults } = this.#options;
     const hasKills =

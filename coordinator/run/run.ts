@@ -18,7 +18,10 @@ import {
 } from "./setup.ts";
 import { closeRun, storeInterruption, writeResults } from "./teardown.ts";
 
-/** Sequences the phases of one run. Call {@linkcode Run.prepare}, then {@linkcode Run.perform}. */
+/**
+ * Executes the phases of one run in order. Call {@linkcode Run.prepare}, then
+ * {@linkcode Run.perform}.
+ */
 export class Run {
   readonly #inputs: RunInputs;
   readonly #termination: Termination = {};

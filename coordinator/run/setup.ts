@@ -1,5 +1,6 @@
 /**
- * Sets up a run: reserves its name, distributes the shares, and creates the local host and the nemeses.
+ * Sets up a run: reserves its name, distributes the shares of the secret, and creates the local
+ * host and the fault injectors.
  *
  * @module
  */
@@ -40,7 +41,10 @@ export interface RunInputs {
 export interface RunContext extends RunInputs {
   readonly config: RunConfig;
   readonly slots: readonly RobotId[];
-  /** The initial shares, cached so that they can be restored after Redis loses its data. */
+  /**
+   * Each robot's initial share of the secret, cached so that it can be restored after Redis loses
+   * its data.
+   */
   readonly shares: Map<RobotId, Uint8Array>;
   /** Descriptions of the initial fault rules. */
   readonly rules: readonly string[];
@@ -50,7 +54,7 @@ export interface RunContext extends RunInputs {
   /** Dedicated connection for blocking reads of the event stream. */
   readonly blocking: Redis;
   readonly directory: RunDirectory;
-  /** Log destination while the watcher occupies the terminal. */
+  /** File that receives the logs while the live view occupies the terminal. */
   readonly logFile: LogFile | undefined;
 }
 
@@ -137,7 +141,7 @@ export function createNemeses(context: RunContext, host: Host | undefined): Neme
   });
 }
 
-/** Enqueues a start job for every slot, which any host may process. */
+/** Enqueues a start job for each of the initial robots. Any host may process these jobs. */
 export async function enqueueStartJobs({
   store,
   slots,
@@ -148,7 +152,7 @@ export async function enqueueStartJobs({
   try {
     await queue.ensure(slots);
   } catch (error) {
-    // Not fatal: hosts adopt robots without a lease after a short delay.
+    // This error is not fatal: after a short delay, hosts start any robot that has no lease.
     logger.warn({ event: "start-jobs-failed", error: String(error) });
   } finally {
     await queue.close();

@@ -19,7 +19,10 @@ export function splitSecret({ secret, chunkBytes }: RunOptions): Uint8Array[] {
   return chunkBytes === undefined ? splitWords(secret) : splitChunks(secret, chunkBytes);
 }
 
-/** Distributes `words` among the run's slots and encodes each share for storage in Redis. */
+/**
+ * Distributes `words` among the run's initial robots and encodes each robot's share for storage in
+ * Redis.
+ */
 export function createShares(
   words: readonly Uint8Array[],
   { robots, copies, seed }: RunConfig,

@@ -27,7 +27,7 @@ export async function storeInterruption(store: RunStore, termination: Terminatio
     termination.state = state;
     if (state === "won") termination.interruption = termination.timeout = undefined;
   } catch {
-    // Redis is unavailable. Robots and hosts will exit on their own timeouts.
+    // Redis is unavailable. Robots and hosts will exit when their own timeouts expire.
   }
 }
 

@@ -61,7 +61,7 @@ export const METRICS: readonly string[] = [
   "rate",
 ];
 
-/** Prefix of `workload.COUNT` metrics. */
+/** Prefix of the metrics that come from the workload's results, such as `workload.lost-count`. */
 export const WORKLOAD_PREFIX = "workload.";
 
 /**

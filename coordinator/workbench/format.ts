@@ -14,7 +14,10 @@ import type { LateResponse } from "./record/record.ts";
 /** Default maximum width of a quoted value or output line. */
 const QUOTED_MAX = 80;
 
-/** Formats milliseconds with two decimals below 10 and none otherwise: `0.42`, `181`. */
+/**
+ * Formats milliseconds. Values below 10 get up to two decimal places (`0.42`), and larger values
+ * get none (`181`).
+ */
 export function msOf(ms: number): string {
   return ms < 10 ? String(Number(ms.toFixed(2))) : ms.toFixed(0);
 }
@@ -29,7 +32,10 @@ export function clip(text: string, columns: number = QUOTED_MAX): string {
   return clipText(plainText(text), columns, "…");
 }
 
-/** Describes a response to a closed client and its effect under Maelstrom. */
+/**
+ * Formats a warning about a response that was sent after its client had closed, including how
+ * Maelstrom would react.
+ */
 export function formatLateResponse({ node, client, atNs }: LateResponse): string {
   const summary = `${node} responded to closed client ${client} at ${secondsOf(atNs)}`;
   return `${summary}: Maelstrom ignores all further output from ${node}`;

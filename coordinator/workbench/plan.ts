@@ -57,8 +57,8 @@ export interface TestPlan {
   readonly latency: { readonly meanMs: number; readonly distribution: LatencyDistribution };
   readonly delivery: Delivery;
   /**
-   * Link and node faults. Message rules last for the whole run, and other rules end at the time
-   * limit.
+   * Network and node faults. Per-message faults, such as loss, last for the whole run. All other
+   * faults end at the time limit.
    */
   readonly faults: FaultPlan;
   readonly nemesis: { readonly faults: readonly NemesisKind[]; readonly intervalMs: number };

@@ -14,13 +14,13 @@ import type { Verdict } from "./checkers/history.ts";
 import { UserError } from "../../robots/platform/user_error.ts";
 import type { TestPlan } from "./plan.ts";
 
-/** Maximum number of runs with the same seed and start millisecond. */
+/** Maximum number of runs that can start in the same millisecond with the same seed. */
 const SAME_NAME_MAX = 1000;
 
 /** Maximum seed length in a directory name. File systems limit names to 255 bytes. */
 const SEED_MAX = 80;
 
-/** Larger files are skipped when listing runs. */
+/** Maximum size of a results file. Larger files are skipped when listing runs. */
 const RESULTS_BYTES_MAX = 64 * 2 ** 20;
 
 /** Number of runs read concurrently. */
@@ -40,7 +40,7 @@ export interface RunSummary {
   /** Directory name, which starts with a timestamp. */
   readonly name: string;
   readonly workload: string;
-  /** `unfinished` if results.json is missing or unreadable. */
+  /** The run's verdict, or `unfinished` if results.json is missing or unreadable. */
   readonly verdict: Verdict | "unfinished";
   readonly plan: Partial<TestPlan>;
   readonly msgsPerOp: number | undefined;

@@ -23,7 +23,9 @@ export interface Invocation {
 export interface Worker {
   /** Thread index, from 0 to concurrency - 1. */
   readonly thread: number;
-  /** Process ID, which changes after each indeterminate operation on the thread. */
+  /**
+   * Logical process ID. The thread gets a new one after each operation whose outcome is unknown.
+   */
   readonly process: number;
   /** The node that the client is connected to. */
   readonly node: string;
@@ -52,7 +54,7 @@ export interface Completion {
   readonly value: Json;
 }
 
-/** Performs the operations of one process and holds its state, such as offsets. */
+/** Performs the operations of one client process and holds its state, such as log offsets. */
 export interface Client {
   perform(invocation: Invocation): ClientProtocol;
 }
@@ -79,7 +81,7 @@ export interface Anomaly {
   readonly anomaly: string;
   /** One-line description naming the operations, keys and values involved. */
   readonly what: string;
-  /** History indexes in display order. */
+  /** Indexes of the relevant history events, in display order. */
   readonly events: readonly number[];
   /** Messages to display instead of operations, such as a request and its response. */
   readonly quotes?: readonly string[];
@@ -104,7 +106,8 @@ export interface Workload {
    */
   setupRequest?(): Content & { readonly responseType: string };
   /**
-   * Operation types without side effects, for which an indeterminate result counts as a failure.
+   * Operation types without side effects. If the outcome of such an operation is unknown, it is
+   * recorded as failed.
    */
   readonly idempotent: readonly string[];
   /** Operation types excluded from availability and success checks, such as `crash`. */

@@ -42,8 +42,8 @@ type RecordOrCommit = Uint8Array | number;
  */
 export class AppendLog extends EntryMap<RecordOrCommit> {
   /**
-   * Version index. The origin is the log name prefixed with "r" (records) or "c" (commits), and the
-   * version is offset + 1.
+   * Version index. Each log has two origins, named by prefixing the log name with "r" (for records)
+   * or "c" (for commits). An entry's version is its offset plus 1.
    */
   readonly versions = new VersionIndex();
 
@@ -133,7 +133,7 @@ export class AppendLog extends EntryMap<RecordOrCommit> {
       if (typeof before === "number") this.versions.remove(key, before + 1, key);
       super.put(key, value);
       this.versions.add(key, value + 1, key);
-      // A commit supersedes all earlier commits.
+      // A committed offset supersedes all lower ones, so mark those as seen too.
       this.versions.markSeenUpTo(key, value + 1);
     } else {
       super.put(key, new Uint8Array(value));

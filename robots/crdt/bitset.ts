@@ -7,13 +7,19 @@ import { InvalidValueError } from "../errors.ts";
 
 const WORD_BITS = 32;
 
-/** Number of words stored inline. Saves an array per set when there are millions of small sets. */
+/**
+ * Number of 32-bit words stored directly in fields. This avoids allocating an array for each small
+ * set, which matters when there are millions of them.
+ */
 const INLINE_WORDS = 2;
 
-/** Shared overflow array for sets that fit in the inline words. Never modified. */
+/** Empty array shared by all sets of up to 64 bits, which need no extra words. Never modified. */
 const NO_WORDS: number[] = [];
 
-/** Avoids `Array.from()`, which is ten times slower. This runs for every summary received. */
+/**
+ * Returns an array of `count` zeros. This runs for every received summary, so it avoids
+ * `Array.from()`, which is ten times slower.
+ */
 function zeros(count: number): number[] {
   const words: number[] = [];
   for (let i = 0; i < count; i++) words.push(0);
@@ -40,10 +46,13 @@ function popcount32(value: number): number {
 export class Bitset {
   #size: number;
   #count = 0;
-  /** Indexes 0 to 31 and 32 to 63, as signed 32-bit integers. */
+  /** Bits 0 to 31 (`#first`) and 32 to 63 (`#second`), stored as signed 32-bit integers. */
   #first = 0;
   #second = 0;
-  /** Overflow words. A plain array uses a third of the memory of a small typed array. */
+  /**
+   * The words that hold bits 64 and above. A plain array uses a third of the memory of a small
+   * typed array.
+   */
   #rest: number[];
   /** Whether `#rest` is shared with a snapshot and must be copied before a write. */
   #shared = false;
@@ -221,7 +230,7 @@ export class Bitset {
     else this.#rest[i - INLINE_WORDS] = word;
   }
 
-  /** Returns a copy that uses `rest` as its overflow words. */
+  /** Returns a copy of this set that stores bits 64 and above in `rest`. */
   #copyWith(rest: number[]): Bitset {
     const set = new Bitset(0);
     set.#size = this.#size;

@@ -24,11 +24,11 @@ const NUMBER_BYTES_MAX = 8;
  * ASCII strings shorter than this are converted in JavaScript, which is faster than calling
  * TextEncoder or TextDecoder.
  */
-const SHORT_CHARACTERS = 0x80;
+const SHORT_STRING_LENGTH = 0x80;
 
 /** Encodes `text` as UTF-8. Lone surrogates become U+FFFD. */
 export function utf8(text: string): Uint8Array {
-  if (text.length >= SHORT_CHARACTERS) return encoder.encode(text);
+  if (text.length >= SHORT_STRING_LENGTH) return encoder.encode(text);
   const bytes = new Uint8Array(text.length);
   return writeAscii(text, bytes, 0) ? bytes : encoder.encode(text);
 }
@@ -119,7 +119,7 @@ export class ByteWriter {
   /** Appends `text` as length-prefixed UTF-8. */
   text(text: string): this {
     const { length } = text;
-    if (length >= SHORT_CHARACTERS) return this.bytes(encoder.encode(text));
+    if (length >= SHORT_STRING_LENGTH) return this.bytes(encoder.encode(text));
     this.#reserve(1 + length);
     if (!writeAscii(text, this.#bytes, this.#length + 1)) return this.bytes(encoder.encode(text));
     this.#bytes[this.#length] = length;
@@ -204,7 +204,8 @@ export class ByteReader {
       const byte = this.#bytes[this.#offset++]!;
       value += (byte & 0x7f) * unit;
       if (byte < 0x80) {
-        // A trailing zero byte is an overlong encoding.
+        // Reject a varint that ends in a redundant zero byte, because that encoding is not
+        // canonical.
         if ((byte === 0 && unit > 1) || !Number.isSafeInteger(value)) break;
         return value;
       }
@@ -232,7 +233,7 @@ export class ByteReader {
 
   text(): string {
     const bytes = this.bytes();
-    if (bytes.length < SHORT_CHARACTERS && isAscii(bytes))
+    if (bytes.length < SHORT_STRING_LENGTH && isAscii(bytes))
       return Reflect.apply(String.fromCharCode, undefined, bytes);
     try {
       return decoder.decode(bytes);

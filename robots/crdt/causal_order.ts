@@ -30,8 +30,8 @@ export class CausalOrder<Event extends Ordered> {
   readonly #delivered = new Map<string, number>();
   readonly #frontier = new Map<string, number>();
   /**
-   * Authors whose next event is deliverable, sorted in descending order so that `pop()` returns the
-   * first.
+   * Authors whose next event can be delivered. Sorted in descending order so that `pop()` returns
+   * the lowest name.
    */
   readonly #ready: string[] = [];
   /** Blocked authors, keyed by the author of their missing dependency. */

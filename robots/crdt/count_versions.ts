@@ -36,6 +36,7 @@ export class CountVersions implements Versions {
   }
 
   adopt(): void {
-    // Nothing to adopt: counter versions are derived entirely from the entries.
+    // Ignore the peer's version vector, because counter versions are derived entirely from the
+    // entries.
   }
 }

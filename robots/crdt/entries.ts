@@ -37,7 +37,9 @@ export interface EntryWatcher {
   changed(key: string, before: Uint8Array | undefined, after: Uint8Array | undefined): void;
 }
 
-/** An entry's key and the version assigned by its origin. */
+/**
+ * An entry's key, together with its origin (the writer) and the version that the origin assigned.
+ */
 export interface Versioned {
   readonly origin: string;
   readonly version: number;
@@ -56,15 +58,15 @@ export interface Versions {
   /** Returns, per origin, the version up to which every update has been seen or superseded. */
   seen(): VersionVector;
   /**
-   * Returns the stored version ranges that a gap separates from {@linkcode seen}, in ascending
-   * order per origin.
+   * Returns the ranges of stored versions that {@linkcode seen} does not cover because an earlier
+   * version is missing. Each origin's ranges are in ascending order.
    */
   beyond(): readonly VersionRun[];
   /** Returns the stored entries newer than `remote`, sorted by origin and version. */
   newer(remote: VersionVector): Iterable<Versioned>;
   /**
-   * Returns the highest version of `origin` referenced by any joined entry. A peer's claim of a
-   * higher version is unconfirmed.
+   * Returns the highest version of `origin` that any joined entry references. If a peer reports a
+   * higher version, there is no local evidence that it exists.
    */
   highestReferenced(origin: string): number;
   /**
@@ -83,8 +85,9 @@ export interface CausalContext {
   /** Encodes the local context deterministically. */
   encode(): Uint8Array;
   /**
-   * Returns the keys of local entries that a peer with context `remote` has collected or would
-   * discard. State comparisons exclude these entries. Returns no keys if `remote` is malformed.
+   * Returns the keys of local entries that a peer has garbage-collected or would discard, given its
+   * causal context `remote`. State comparisons exclude these entries. Returns no keys if `remote`
+   * is malformed.
    */
   outdatedFor(remote: Uint8Array): readonly string[];
   /**

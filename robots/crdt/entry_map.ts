@@ -23,8 +23,10 @@ interface Evaluation<V> {
 }
 
 /**
- * Implements {@linkcode Entries} given a join function and a codec for values. @typeParam V The
- * value type. Values are treated as immutable.
+ * Implements {@linkcode Entries} on top of a join function and a value codec that subclasses
+ * provide.
+ *
+ * @typeParam V The value type. Values are treated as immutable.
  */
 export abstract class EntryMap<V> implements Entries {
   readonly #values = new Map<string, V>();
@@ -96,8 +98,11 @@ export abstract class EntryMap<V> implements Entries {
     return this.#values.get(key.toWellFormed());
   }
 
-  /** Hook called after every accepted join, for types that track seen versions. */
-  protected afterJoin(_key: string, _theirs: V): void {}
+  /**
+   * Hook that runs after each accepted entry is joined. Subclasses use it to track which versions
+   * they have seen.
+   */
+  protected afterJoin(_key: string, _remote: V): void {}
 
   /** Returns all key-value pairs in unspecified order. */
   protected values(): Iterable<readonly [key: string, value: V]> {
@@ -134,7 +139,8 @@ export abstract class EntryMap<V> implements Entries {
 
   #notify(key: string, before: V | undefined, after: V | undefined): void {
     if (this.#watcher === undefined) return;
-    // Write both entries before taking views, because a write may reallocate the buffer.
+    // Encode both the old and the new entry before taking views of the buffer, because a write may
+    // reallocate it.
     const writer = this.#writer.clear();
     if (before !== undefined) this.#write(writer, key, before);
     const { length } = writer;

@@ -70,8 +70,8 @@ export class GCounter extends EntryMap<number> {
   }
 
   /**
-   * Sum over all nodes. If concurrent increments exceed 2^53 - 1, the value saturates on every
-   * replica while the per-node counts stay exact.
+   * The sum of all nodes' counts. If concurrent increments push the sum past 2^53 - 1, every
+   * replica reports that maximum, and the per-node counts stay exact.
    */
   get value(): number {
     let sum = 0;

@@ -17,8 +17,8 @@ const RADIX = 36;
 const DIGITS = 11;
 
 /**
- * Returns the origin name of a node generation. Later generations sort higher. `id` may contain
- * dots.
+ * Returns the name under which a node writes during one generation (one process start). Names of
+ * later generations sort higher. `id` may contain dots.
  */
 export function generationName({
   id,
@@ -41,8 +41,8 @@ export function parseGeneration(name: string): number {
 }
 
 /**
- * Returns the latest generation of node `id`, at most `upTo`, that `vector` lists or marks as
- * ended, or 0 if there is none.
+ * Returns the latest generation of node `id` that `vector` lists or marks as ended, ignoring
+ * generations above `upTo`. Returns 0 if there is none.
  */
 export function lastGenerationIn(
   vector: ReadonlyMap<string, number>,
@@ -59,7 +59,10 @@ export function lastGenerationIn(
   return last;
 }
 
-/** Returns the pseudo-origin that represents the ended generations of node `id`. */
+/**
+ * Returns the special version vector key that stands for all ended generations (previous runs) of
+ * node `id`.
+ */
 export function endedGenerationsOf(id: string): string {
   return `${id}.`;
 }
@@ -76,7 +79,7 @@ export function hasEnded(vector: ReadonlyMap<string, number>, origin: string): b
   return last !== undefined && parseGeneration(origin) <= last;
 }
 
-/** Removes the origins that have ended according to `vector`. */
+/** Removes from `names` every node generation that `vector` marks as ended. */
 export function pruneEnded(names: Map<string, unknown>, vector: ReadonlyMap<string, number>): void {
   for (const name of names.keys()) if (hasEnded(vector, name)) names.delete(name);
 }

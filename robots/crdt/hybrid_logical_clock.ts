@@ -17,7 +17,10 @@
 import { InvalidValueError } from "../errors.ts";
 import type { ByteReader, ByteWriter } from "./bytes.ts";
 
-/** Time of a write, ordered by era, then wall time, then counter. */
+/**
+ * The time of a write. Times are ordered by era (the number of clock resets), then by wall time,
+ * then by counter.
+ */
 export interface HlcTime {
   /** Number of resets caused by clock skew. Stays 0 while clocks agree to within a minute. */
   readonly era: number;
@@ -34,7 +37,8 @@ export interface HlcTimestamp extends HlcTime {
 }
 
 /**
- * Maximum lead over local time at which a remote timestamp is adopted without starting a new era.
+ * How far a remote timestamp may be ahead of local time and still be adopted. Beyond this limit,
+ * the clock resets to local time and increments its `era`.
  */
 export const FUTURE_MS_MAX = 60_000;
 
@@ -62,9 +66,10 @@ function compareTimes(a: HlcTime, b: HlcTime): number {
 }
 
 /**
- * Returns whether the era is higher than a correct node could have reached by `nowMs`. Each era
- * requires a write, so eras cannot outnumber the milliseconds since 1970. Rejecting higher eras
- * ensures that a new write can supersede any accepted timestamp. Always true if `nowMs` is NaN.
+ * Returns whether a timestamp's era (its number of clock resets) is higher than a correct node
+ * could have reached by `nowMs`. Each reset requires a write, so the era cannot exceed the number
+ * of milliseconds since 1970. Rejecting higher eras ensures that a new write can supersede any
+ * accepted timestamp. Always true if `nowMs` is NaN.
  */
 export function isAhead({ era }: HlcTime, nowMs: number): boolean {
   return !(era <= nowMs + FUTURE_MS_MAX);
@@ -74,7 +79,7 @@ export function writeTime(writer: ByteWriter, { era, wallMs, counter }: HlcTime)
   writer.number(era).number(wallMs).number(counter);
 }
 
-/** Decodes a time. Fails `reader` if a field is out of range. */
+/** Decodes an {@linkcode HlcTime}. Calls `reader.fail()` if a field is out of range. */
 export function readTime(reader: ByteReader): HlcTime {
   const time = { era: reader.number(), wallMs: reader.number(), counter: reader.number() };
   if (Math.max(time.era, time.wallMs) > WALL_MS_MAX || time.counter > COUNTER_MAX) reader.fail();
@@ -125,7 +130,7 @@ export class HybridLogicalClock {
    * Issues a timestamp later than any issued or observed before.
    *
    * @param nowMs Local time in Unix milliseconds.
-   * @throws InvalidValueError if `nowMs` is not finite or the eras are exhausted.
+   * @throws InvalidValueError if `nowMs` is not finite or the `era` counter would overflow.
    */
   next(nowMs: number): HlcTimestamp {
     if (!Number.isFinite(nowMs)) {
@@ -144,7 +149,9 @@ export class HybridLogicalClock {
   }
 }
 
-/** Returns the next time after the given one that stays close to `nowMs`. */
+/**
+ * Returns a clock time that is later than the given one and whose wall time is close to `nowMs`.
+ */
 function nextTime({ era, wallMs, counter }: HlcTime, nowMs: number): HlcTime {
   if (nowMs > wallMs) return { era, wallMs: nowMs, counter: 0 };
   if (wallMs <= nowMs + FUTURE_MS_MAX && counter < COUNTER_MAX) {

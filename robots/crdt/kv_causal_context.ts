@@ -14,20 +14,26 @@ import { readStamp, type HlcTimestamp, writeStamp } from "./hybrid_logical_clock
 import { type VersionVector, versionOf } from "./version_vector.ts";
 
 export interface KvCausalContext {
-  /** The sender's name and latest known time, which also covers collected tombstones. */
+  /**
+   * The sender's name and its latest clock time, which is at least as late as any tombstone it has
+   * garbage-collected.
+   */
   readonly stamp: HlcTimestamp;
   /** Versions up to which the sender has seen every write. */
   readonly seen: VersionVector;
   /**
-   * Garbage collection horizon: an unknown value at or below it has been deleted. See
-   * tombstone_collector.ts.
+   * Versions up to which tombstones may have been garbage-collected. If a write in this range is no
+   * longer stored, it has been deleted. See tombstone_collector.ts.
    */
   readonly collected: VersionVector;
-  /** Stable cut. Tombstones within the cut can be removed. */
+  /**
+   * Causally stable versions (see stable_cut.ts). Tombstones up to these versions can safely be
+   * removed.
+   */
   readonly cut: VersionVector;
 }
 
-/** Minimum encoded size of an origin: a name and three varints. */
+/** Minimum encoded size of one origin's record, which consists of a name and three varints. */
 const ORIGIN_BYTES_MIN = 4;
 
 export function encodeCausalContext({ stamp, seen, collected, cut }: KvCausalContext): Uint8Array {
@@ -36,7 +42,8 @@ export function encodeCausalContext({ stamp, seen, collected, cut }: KvCausalCon
   const origins = [...new Set([...seen.keys(), ...collected.keys(), ...cut.keys()])].sort();
   writer.number(origins.length);
   for (const origin of origins) {
-    // An ended generation may be pruned from `seen` but still appear in the other two vectors.
+    // A node's previous generation may have been pruned from `seen` while it still appears in
+    // `collected` or `cut`.
     const seenVersion = seen.get(origin) ?? collected.get(origin) ?? versionOf(cut, origin);
     const collectedVersion = Math.min(seenVersion, versionOf(collected, origin));
     const cutVersion = Math.min(collectedVersion, versionOf(cut, origin));

@@ -85,11 +85,14 @@ export class KvMap extends EntryMap<KvWrite> {
   readonly node: string;
   /** Index of writes by node and version. */
   readonly versions: SupersedingVersionIndex;
-  /** Called when a key gains or loses its value. Must not modify the map. */
+  /** Called when a key is added or deleted. Must not modify the map. */
   onPresenceChange: (key: string, isPresent: boolean) => void = () => {};
   readonly #clock: HybridLogicalClock;
   readonly #tombstones = new Set<string>();
-  /** Merged clock of all known writes, for each key that has writes concurrent with the winner. */
+  /**
+   * For each key that has writes concurrent with its winning write, the merged vector clock of all
+   * known writes to that key.
+   */
   readonly #concurrent = new Map<string, VectorClock>();
   readonly #collector = new TombstoneCollector();
   /** Version vectors reported by peers, least recently updated first. */
@@ -155,10 +158,10 @@ export class KvMap extends EntryMap<KvWrite> {
   }
 
   /**
-   * Reassigns the surviving writes of an earlier generation to this replica. The writes keep their
-   * times, so conflicts resolve as before.
+   * Takes ownership of the stored writes that this node made before a restart. The writes keep
+   * their times, so conflicts resolve as before.
    *
-   * @param before Name of the earlier generation. Must sort before this replica's name.
+   * @param before The node's name before the restart. Must sort before this replica's name.
    */
   takeOver(before: string): void {
     for (const key of this.keys()) {
@@ -267,11 +270,12 @@ export class KvMap extends EntryMap<KvWrite> {
   }
 
   /**
-   * Returns the latest generation of node `id`, at most `upTo`, from which any replica has seen a
-   * write, or 0 if there is none.
+   * Returns the latest generation of node `id` from which any replica has seen a write, ignoring
+   * generations above `upTo`. Returns 0 if there is none.
    */
   lastGenerationOf(id: string, upTo = Infinity): number {
-    // Peers may know a generation whose writes were superseded before reaching this replica.
+    // Also check the peers' version vectors, because a generation's writes may all have been
+    // overwritten before they reached this replica.
     const reported = [...this.seenBy.values()].map((seen) => lastGenerationIn(seen, id, upTo));
     return Math.max(...reported, this.versions.lastGenerationOf(id, upTo));
   }
@@ -289,7 +293,8 @@ export class KvMap extends EntryMap<KvWrite> {
       const isObsolete = local === undefined && this.#collector.isObsolete(clockOf(remote));
       return { value: isObsolete ? undefined : joined };
     }
-    // A resurrected value becomes a tombstone with the same timestamp and clock.
+    // If an already deleted value reappears, store it as a tombstone with the same timestamp and
+    // vector clock.
     return { value: this.#isResurrected(remote) ? { ...remote, value: undefined } : joined };
   }
 
@@ -361,7 +366,10 @@ export class KvMap extends EntryMap<KvWrite> {
     return this.#pruneClock(splitClock(known ?? clockOf(write!), this.node).others);
   }
 
-  /** Returns a copy of `clock` without ended generations whose writes all replicas have seen. */
+  /**
+   * Returns a copy of `clock` that omits a node's previous generations once every replica has seen
+   * all of their writes.
+   */
   #pruneClock(clock: VectorClock): VectorClock {
     const pruned = new Map(clock);
     pruneEnded(pruned, this.#collector.collected);
@@ -383,7 +391,8 @@ export class KvMap extends EntryMap<KvWrite> {
     if (context === undefined) return false;
     const { stamp, seen, collected } = context;
     if (isAhead(stamp, nowMs)) return true;
-    // Future writes must supersede both the versions adopted below and any collected tombstones.
+    // Advance the clock so that future local writes win over every write the peer has seen,
+    // including deletions it has garbage-collected.
     this.#clock.observe(stamp);
     if (stamp.node !== this.node) this.#recordSeen(stamp.node, seen);
     if (coverage === "unknown") return true;

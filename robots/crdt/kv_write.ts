@@ -20,7 +20,8 @@ export type KvValue = Uint8Array | string;
 
 /**
  * A write and its timestamp, flattened into one object to save memory. The vector clock is split
- * into `number` and `others`, so the common single-writer key needs no Map.
+ * into `number` and `others`, so no Map is allocated in the common case of a key with a single
+ * writer.
  */
 export interface KvWrite extends HlcTimestamp {
   /** Sequence number among all of the node's writes, across keys. */
@@ -102,8 +103,8 @@ export function writeKvWrite(writer: ByteWriter, write: KvWrite): void {
 }
 
 /**
- * Decodes the output of {@linkcode writeKvWrite}. Fails `reader` if the clock has no component for
- * the writer.
+ * Decodes the output of {@linkcode writeKvWrite}. Calls `reader.fail()` if the vector clock has no
+ * component for the writer.
  */
 export function readKvWrite(reader: ByteReader): KvWrite {
   const stamp = readStamp(reader);

@@ -14,8 +14,8 @@ import type { Versions } from "./entries.ts";
 import { EntryMap, type JoinResult } from "./entry_map.ts";
 
 /**
- * Maximum total per node and direction. The two totals add up to a version, which must be a safe
- * integer.
+ * Upper limit on a node's total increments, and separately on its total decrements. The sum of the
+ * two totals serves as the node's version, so it must be a safe integer.
  */
 export const COUNT_MAX = 2 ** 52 - 1;
 
@@ -96,8 +96,9 @@ export class PnCounter extends EntryMap<SignedCounts> {
   }
 
   /**
-   * Sum over all nodes. If concurrent updates exceed 2^53 - 1 in one direction, the value is
-   * inexact but identical on every replica, and the per-node totals stay exact.
+   * The sum of all nodes' updates. If concurrent updates push the total of increments or of
+   * decrements past 2^53 - 1, the value is inexact but identical on every replica. The per-node
+   * totals stay exact.
    */
   get value(): number {
     const { added, subtracted } = this.#sums();

@@ -22,7 +22,10 @@ import {
 export type SeenBy = ReadonlyMap<string, VersionVector>;
 
 export interface StableCut {
-  /** The stable versions. Any in-flight write that loses to a write in the cut is a duplicate. */
+  /**
+   * The causally stable versions. Every replica has received these writes and all writes that lose
+   * to them, so any such write still in flight is a duplicate.
+   */
   readonly cut: VersionVector;
   /** Versions that all replicas have now seen. Always includes {@linkcode cut}. */
   readonly covered: VersionVector;
@@ -42,21 +45,24 @@ export function seenByAll(seenBy: SeenBy): VersionVector {
 interface Snapshot {
   readonly nodes: readonly string[];
   readonly cut: VersionVector;
-  /** Each node's latest own version at the time it reported seeing the cut. */
+  /** The version of each node's own latest write at the time it reported its version vector. */
   readonly written: VersionVector;
 }
 
-/** Finds successive stable cuts. */
+/** Tracks which versions have become causally stable, so that their tombstones can be removed. */
 export class StableCuts {
   #first: Snapshot | undefined;
 
-  /** Takes a snapshot of `seenBy` and returns the stable cut that it confirms, if any. */
+  /**
+   * Takes a snapshot of the replicas' version vectors and returns the versions that it proves
+   * causally stable, if any.
+   */
   next(seenBy: SeenBy): StableCut | undefined {
     const snapshot = takeSnapshot(seenBy);
     const before = this.#first;
-    // One snapshot suffices if all replicas have seen every write. Start over after a membership
-    // change: the old snapshot lacks a new node's writes, or waits for writes lost with a dead
-    // node.
+    // One snapshot is enough if all replicas have seen every write. After a membership change,
+    // discard the previous snapshot, because it would miss a new node's writes or wait forever for
+    // writes that were lost when a node died.
     const isFirst =
       isConfirmed(snapshot, snapshot) || before === undefined || !haveSameNodes(before, snapshot);
     const first = (this.#first = isFirst ? snapshot : before);
@@ -66,7 +72,10 @@ export class StableCuts {
   }
 }
 
-/** Returns whether, as of `second`, all replicas have seen every write made before `first`. */
+/**
+ * Returns whether the `second` snapshot shows that all replicas have seen every write made before
+ * the `first`.
+ */
 function isConfirmed(first: Snapshot, second: Snapshot): boolean {
   return !exceedsVersions(first.written, second.cut);
 }

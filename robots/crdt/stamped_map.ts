@@ -16,7 +16,7 @@ import {
 
 export interface Stamped {
   readonly stamp: HlcTimestamp;
-  /** `undefined` for a deletion. */
+  /** The written value, or `undefined` for a deletion. */
   readonly bytes: Uint8Array | undefined;
 }
 
@@ -56,8 +56,8 @@ export abstract class StampedMap extends EntryMap<Stamped> {
 }
 
 /**
- * Compares writes by timestamp. Ties occur only with a faulty node but must resolve
- * deterministically: a deletion wins, then the greater value.
+ * Compares writes by timestamp. Only a faulty node can cause a tie, but ties must still resolve
+ * deterministically: a deletion beats a value, and a greater value beats a smaller one.
  */
 function compareWrites(a: Stamped, b: Stamped): number {
   const order = compareStamps(a.stamp, b.stamp);

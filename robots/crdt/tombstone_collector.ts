@@ -9,7 +9,7 @@ import { type SeenBy, StableCuts } from "./stable_cut.ts";
 import type { VectorClock } from "./vector_clock.ts";
 import { exceedsVersions, mergeVersions, type VersionVector, versionOf } from "./version_vector.ts";
 
-/** The collector's view of a deleted key. */
+/** The information that the garbage collector needs about a deleted key. */
 export interface Tombstone {
   readonly key: string;
   /** Vector clock of the deletion. */
@@ -20,18 +20,20 @@ export interface Tombstone {
 
 /** A replica's garbage collection progress. */
 export interface CollectionProgress {
-  /** A tombstone whose clock is within the cut can be removed. */
+  /**
+   * Causally stable versions. A tombstone can be removed once this vector covers its vector clock.
+   */
   readonly cut: VersionVector;
   /** Versions that all live replicas have seen. Always includes {@linkcode cut}. */
   readonly collected: VersionVector;
 }
 
 /**
- * Number of collection passes that a tombstone survives after its deleted value reappears, giving
- * the sender time to learn of the deletion. If the sender misses it, the value may reappear and is
- * deleted again.
+ * Number of garbage collection passes for which a tombstone is kept after a peer resends the
+ * deleted value. This gives the peer time to learn of the deletion. If it does not, it may resend
+ * the value, which is then deleted again.
  */
-export const RESURRECTED_COLLECTIONS = 8;
+export const GRACE_PERIOD_PASSES = 8;
 
 /**
  * Decides when tombstones can be removed, and detects deleted values that arrive afterward.
@@ -52,7 +54,10 @@ export class TombstoneCollector implements CollectionProgress {
   readonly #cuts = new StableCuts();
   #cut: VersionVector = new Map();
   #collected: VersionVector = new Map();
-  /** Remaining collection passes that each tombstone must survive, by key. */
+  /**
+   * For each key whose deleted value reappeared, the number of further garbage collection passes
+   * for which its tombstone is kept.
+   */
   readonly #resurrected = new Map<string, number>();
 
   get cut(): VersionVector {
@@ -64,7 +69,8 @@ export class TombstoneCollector implements CollectionProgress {
   }
 
   /**
-   * Runs one collection pass, advancing the stable cut if possible.
+   * Runs one garbage collection pass, after checking whether more versions have become causally
+   * stable.
    *
    * @param seenBy Version vector of each live replica, including this one.
    * @returns The keys of the tombstones to remove.
@@ -87,9 +93,9 @@ export class TombstoneCollector implements CollectionProgress {
   merge(remote: CollectionProgress, missing: readonly Tombstone[]): string[] {
     const before = this.#cut;
     this.#advance(remote.cut, remote.collected);
-    // Leave tombstones that were already within the local cut to `collect`, which honors the
-    // resurrection grace period. The exception is a tombstone with a concurrent write beyond the
-    // cut, which `collect` would never remove.
+    // If a tombstone was already causally stable on this replica, let `collect` remove it, so that
+    // its grace period is honored. The exception is a tombstone with a concurrent write that is not
+    // stable, which `collect` would never remove.
     return missing
       .filter(({ clock }) => isWithin(clock, remote.cut))
       .filter(({ clock, known }) => !isWithin(clock, before) || !isWithin(known, this.#cut))
@@ -97,7 +103,8 @@ export class TombstoneCollector implements CollectionProgress {
   }
 
   /**
-   * Returns whether an otherwise winning write was already deleted and its tombstone collected.
+   * Returns whether an incoming write, which would otherwise be applied, was deleted by a tombstone
+   * that has since been garbage-collected.
    *
    * @param version The write's sequence number on `node`.
    */
@@ -112,7 +119,7 @@ export class TombstoneCollector implements CollectionProgress {
 
   /** Starts a grace period for the tombstone at `key` after its deleted value reappears. */
   retain(key: string): void {
-    this.#resurrected.set(key, RESURRECTED_COLLECTIONS);
+    this.#resurrected.set(key, GRACE_PERIOD_PASSES);
   }
 
   /** Cancels the grace period once `key` no longer has a tombstone. */
@@ -125,7 +132,10 @@ export class TombstoneCollector implements CollectionProgress {
     this.#collected = mergeVersions(this.#collected, collected);
   }
 
-  /** Consumes one pass of the grace period of `key` and returns whether the tombstone survives. */
+  /**
+   * Counts down the grace period of the tombstone at `key` and returns whether the tombstone must
+   * still be kept.
+   */
   #survives(key: string): boolean {
     const left = this.#resurrected.get(key) ?? 0;
     if (left > 1) this.#resurrected.set(key, left - 1);
@@ -134,7 +144,7 @@ export class TombstoneCollector implements CollectionProgress {
   }
 }
 
-/** Returns the keys of the tombstones whose clock is within `cut`. */
+/** Returns the keys of the tombstones whose vector clock is covered by the version vector `cut`. */
 export function keysWithin(tombstones: readonly Tombstone[], cut: VersionVector): string[] {
   return tombstones.filter(({ clock }) => isWithin(clock, cut)).map(({ key }) => key);
 }

@@ -65,7 +65,7 @@ export class TxnRegister extends EntryMap<Transaction> {
   /** Version index, with nodes as origins and transaction sequence numbers as versions. */
   readonly versions: SupersedingVersionIndex;
   readonly #clock: HybridLogicalClock;
-  /** The latest transaction, by register. */
+  /** The latest transaction that wrote each register. */
   readonly #latest = new Map<string, Transaction>();
   /** Reference counts: the number of registers for which each transaction is the latest. */
   readonly #refCounts = new Map<Transaction, number>();

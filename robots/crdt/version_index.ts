@@ -36,7 +36,8 @@ export class VersionIndex implements Versions {
   }
 
   /**
-   * Extends the seen prefix of `origin` if `version` is next, whether or not the update is stored.
+   * Marks `version` of `origin` as seen if all earlier versions have been seen. The update itself
+   * does not have to be stored.
    */
   markSeen(origin: string, version: number): void {
     if (version === versionOf(this.#seen, origin) + 1) this.markSeenUpTo(origin, version);
@@ -52,10 +53,10 @@ export class VersionIndex implements Versions {
   }
 
   /**
-   * Marks all of a node's generations up to `generation` as ended and fully seen. Generations
-   * without stored updates are removed from the index.
+   * Marks all of a node's generations up to `generation` as ended, and all of their updates as
+   * seen. Generations without stored updates are removed from the index.
    *
-   * @param ended The pseudo-origin for the node's ended generations.
+   * @param ended The version vector key that stands for the node's ended generations.
    */
   forget(ended: string, generation: number): void {
     if (generation <= versionOf(this.#seen, ended)) return;
@@ -91,8 +92,8 @@ export class VersionIndex implements Versions {
       const key = keys.get(next);
       if (key !== undefined) yield [next, key];
       else if (++missing > keys.size) {
-        // Sort the remaining versions instead of scanning: a huge forged version would stall the
-        // loop.
+        // Sort the remaining stored versions instead of counting up to them, because a forged, very
+        // large version would stall the loop.
         const far = [...keys].filter(([other]) => other > next);
         yield* far.sort(([x], [y]) => x - y);
         return;
@@ -128,8 +129,11 @@ export class VersionIndex implements Versions {
     return this.lastOf(origin);
   }
 
-  /** Ignores the peer's claim: for these types, only stored updates count as seen. */
-  adopt(_theirs: VersionVector): void {}
+  /**
+   * Ignores the peer's version vector. When updates are never superseded, only stored updates count
+   * as seen.
+   */
+  adopt(_remote: VersionVector): void {}
 
   #origins(): string[] {
     return [...this.#stored.keys()].sort();
@@ -142,7 +146,10 @@ export class SupersedingVersionIndex extends VersionIndex {
   /** Highest referenced version per origin, including versions never stored locally. */
   readonly #referenced = new Map<string, number>();
 
-  /** @param own Origin of local writes. @throws InvalidValueError if `own` is empty. */
+  /**
+   * @param own The node name under which local writes are made.
+   * @throws InvalidValueError if `own` is empty.
+   */
   constructor(own: string) {
     super();
     if (own === "") throw new InvalidValueError("node name must not be empty");
@@ -167,7 +174,10 @@ export class SupersedingVersionIndex extends VersionIndex {
     if (version > versionOf(this.#referenced, origin)) this.#referenced.set(origin, version);
   }
 
-  /** Returns the latest known generation of node `id` that is at most `upTo`, or 0. */
+  /**
+   * Returns the latest known generation of node `id`, ignoring generations above `upTo`. Returns 0
+   * if there is none.
+   */
   lastGenerationOf(id: string, upTo = Infinity): number {
     return lastGenerationIn(this.#referenced, id, upTo);
   }
@@ -183,8 +193,9 @@ export class SupersedingVersionIndex extends VersionIndex {
   }
 
   /**
-   * Adopts a peer's vector only up to the highest referenced version, so that an incorrect claim
-   * cannot hide later updates. The peer resends a correct claim until it is confirmed.
+   * Marks the versions in a peer's vector as seen, but only up to the highest version known to
+   * exist, so that an incorrect vector cannot hide later updates. A correct peer keeps resending
+   * its vector until the remaining versions are confirmed.
    */
   override adopt(remote: VersionVector): void {
     for (const [origin, version] of remote) {

@@ -21,7 +21,10 @@ export type VersionVector = ReadonlyMap<string, number>;
 
 export type VectorOrder = "equal" | "before" | "after" | "concurrent";
 
-/** Version reported for an ended generation, all of whose updates count as seen. */
+/**
+ * Sentinel version for a node generation that has ended. It makes all of that generation's updates
+ * count as seen.
+ */
 const EVERY_VERSION = Number.MAX_SAFE_INTEGER;
 
 export function versionOf(vector: VersionVector, origin: string): number {
@@ -48,7 +51,8 @@ export function meetVersions(a: VersionVector, b: VersionVector): VersionVector 
     const minimum = Math.min(version, versionOf(b, origin));
     if (minimum > 0) result.set(origin, minimum);
   }
-  // A generation that only `a` marks as ended is listed only in `b`.
+  // If `a` marks a generation as ended, it covers all of that generation's versions, so the minimum
+  // is the version in `b`.
   for (const [origin, version] of b) {
     if (version > 0 && !a.has(origin) && hasEnded(a, origin)) result.set(origin, version);
   }

@@ -25,7 +25,9 @@ export type PutOutcome = "added" | "same" | "conflict";
  */
 export class WriteOnceMap {
   readonly #known: Bitset;
-  /** Shared pool: the first value that any of the maps stored at each index. */
+  /**
+   * Value pool shared between maps. Holds the first value that any of them stored at each index.
+   */
   readonly #common: (IndexedValue | undefined)[];
   /** Values that differ from the shared pool. */
   #own: Map<number, IndexedValue> | undefined;
@@ -106,7 +108,10 @@ export class WriteOnceMap {
   }
 }
 
-/** Copies a value that is a view, which would otherwise keep the entire message in memory. */
+/**
+ * Copies the entry's value if it is a view into a larger buffer, so that it does not keep an entire
+ * message in memory.
+ */
 function copyIfView(entry: IndexedValue): IndexedValue {
   const { index, value } = entry;
   if (value.length === value.buffer.byteLength) return entry;

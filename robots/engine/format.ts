@@ -5,7 +5,10 @@
  */
 import { stringifyJson } from "./json.ts";
 
-/** Leaves space for an explanation on the same terminal line. */
+/**
+ * Maximum length of a quoted value, chosen to leave space for an explanation on the same terminal
+ * line.
+ */
 const QUOTE_CHARACTERS_MAX = 100;
 
 const NAMES_MAX = 8;
@@ -25,9 +28,9 @@ export function times(count: number): string {
   return count === 1 ? "once" : count === 2 ? "twice" : `${count} times`;
 }
 
-/** Formats a fraction as a percentage: `99.95 %`. */
+/** Formats a fraction as a percentage: `99.95%`. */
 export function percent(fraction: number): string {
-  return `${Number((100 * fraction).toPrecision(4))} %`;
+  return `${Number((100 * fraction).toPrecision(4))}%`;
 }
 
 /** Lists up to `max` names: `r1, r2 and 3 more`. */

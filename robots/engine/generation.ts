@@ -6,7 +6,10 @@
  */
 import { type Random, randomBelow } from "./random.ts";
 
-/** Range of the random suffix that distinguishes starts within the same millisecond. */
+/**
+ * Number of generation numbers per millisecond. One is chosen at random to distinguish processes
+ * that start in the same millisecond.
+ */
 const GENERATIONS_PER_MS = 1024;
 
 /**

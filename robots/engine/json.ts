@@ -70,7 +70,8 @@ export function stringifyJson(value: unknown, indent?: number): string {
   try {
     text = JSON.stringify(value, undefined, indent);
   } catch {
-    // Assume the value contains a bigint. Any other error is thrown again by the retry.
+    // The likely cause is a bigint, so retry with a replacer. If the cause was something else, the
+    // retry throws again.
     return JSON.stringify(value, replaceBigInt, indent);
   }
   return text !== undefined && hasLongNumber(text)

@@ -6,7 +6,7 @@
  * @module
  */
 
-/** The clock before the first event. */
+/** The value of a Lamport clock before the first event. */
 export const LAMPORT_START = 0;
 
 /**

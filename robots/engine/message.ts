@@ -9,7 +9,7 @@ import type { Origin, RobotId } from "./ids.ts";
 export interface Message<Summary, Update> extends Origin {
   /** The sender's Lamport timestamp. */
   readonly lamport: number;
-  /** Whether the sender requests the items that its `summary` lacks. */
+  /** Whether the sender is requesting the items that are missing from its `summary`. */
   readonly wantsUpdate: boolean;
   /**
    * Whether the sender offers its items. A receiver that lacks any replies with its own summary.

@@ -24,7 +24,8 @@ export class Quiescence {
   }
 
   reached(nowMs: number): boolean {
-    // If the clock moved backward, restart the period instead of waiting for the clock to catch up.
+    // If the clock moved backward, restart the quiet period instead of waiting for the clock to
+    // catch up.
     if (nowMs < this.#lastUpdateMs) this.#lastUpdateMs = nowMs;
     return nowMs - this.#lastUpdateMs >= this.#quietMs;
   }

@@ -38,7 +38,7 @@ export class Ranking<T> {
   /** Sorted, non-empty blocks. */
   readonly #blocks: Block<T>[] = [];
   /** The last item of each block, used to locate a block without loading the others. */
-  readonly #lasts: Block<T> = { items: [], weights: [] };
+  readonly #lastItems: Block<T> = { items: [], weights: [] };
   /**
    * Buffered changes, applied before the next query. Batching is faster than applying each change
    * immediately.
@@ -130,7 +130,8 @@ export class Ranking<T> {
     const weight = this.#weigh(item);
     const at = this.#blockOf(item, weight);
     const { items, weights } = this.#blocks[at]!;
-    // Search by identity among items of equal weight, which avoids dereferencing them.
+    // Among items of equal weight, search by reference, which avoids loading each item from memory
+    // to compare it.
     const index = items.indexOf(
       item,
       binarySearch(items.length, (i) => weights[i]! >= weight),
@@ -139,24 +140,25 @@ export class Ranking<T> {
     weights.splice(index, 1);
     if (items.length > 0) this.#updateLast(at);
     else
-      for (const all of [this.#blocks, this.#lasts.items, this.#lasts.weights]) all.splice(at, 1);
+      for (const all of [this.#blocks, this.#lastItems.items, this.#lastItems.weights])
+        all.splice(at, 1);
   }
 
   /** Returns the index of the first block whose last item does not sort before `item`. */
   #blockOf(item: T, weight: number): number {
-    return this.#indexIn(this.#lasts, item, weight);
+    return this.#indexIn(this.#lastItems, item, weight);
   }
 
   #insertBlock(at: number, block: Block<T>): void {
     this.#blocks.splice(at, 0, block);
-    this.#lasts.items.splice(at, 0, block.items.at(-1)!);
-    this.#lasts.weights.splice(at, 0, block.weights.at(-1)!);
+    this.#lastItems.items.splice(at, 0, block.items.at(-1)!);
+    this.#lastItems.weights.splice(at, 0, block.weights.at(-1)!);
   }
 
   #updateLast(at: number): void {
     const { items, weights } = this.#blocks[at]!;
-    this.#lasts.items[at] = items.at(-1)!;
-    this.#lasts.weights[at] = weights.at(-1)!;
+    this.#lastItems.items[at] = items.at(-1)!;
+    this.#lastItems.weights[at] = weights.at(-1)!;
   }
 
   #indexIn(block: Block<T>, item: T, weight: number): number {

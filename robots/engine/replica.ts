@@ -7,8 +7,9 @@
 import type { MessageId, Origin, RobotId } from "./ids.ts";
 
 /**
- * Result of {@linkcode Replica.merge}. @typeParam Update Type of the replies, which are sent back
- * immediately.
+ * Result of {@linkcode Replica.merge}.
+ *
+ * @typeParam Update Type of the replies, which are sent back to the peer immediately.
  */
 export type MergeOutcome<Update = never> =
   /** The update added `items` new items. */
@@ -30,9 +31,11 @@ export interface Progress {
 
 /**
  * One robot's copy of the replicated state. Remote updates are applied only through
- * {@linkcode merge}, which must be monotonic, idempotent and commutative. @typeParam Summary
- * Compact description of a state, from which a peer computes what is missing. @typeParam Update
- * Items sent to a peer that lacks them.
+ * {@linkcode merge}, which must be monotonic, idempotent and commutative.
+ *
+ * @typeParam Summary Compact description of a state, from which a peer computes what is missing.
+ *
+ * @typeParam Update Items sent to a peer that lacks them.
  */
 export interface Replica<Summary, Update> {
   /** Returns a summary of the current state that later merges do not modify. */
@@ -84,8 +87,8 @@ export interface ViolationEvidence {
 }
 
 /**
- * Indicates corrupt state, and is the only error that `merge` throws. The driver saves the evidence
- * and exits, and a supervisor restarts the robot.
+ * Error that indicates corrupt state. It is the only error that `merge` throws. The driver saves
+ * the evidence and exits, and a supervisor restarts the robot.
  */
 export class InvariantViolation extends Error {
   override readonly name = "InvariantViolation";

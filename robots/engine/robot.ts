@@ -46,7 +46,10 @@ export interface RobotOptions<Summary, Update> {
   readonly exchange?: Exchange;
   /** Number of peers contacted per tick. @default 1 */
   readonly fanout?: number;
-  /** Milliseconds without new items after which a converged robot is done. */
+  /**
+   * Time in milliseconds that must pass without new items before a robot that has all items reports
+   * that it is done.
+   */
   readonly quietMs: number;
   /** Start time in milliseconds. */
   readonly nowMs: number;
@@ -56,9 +59,12 @@ export interface RobotOptions<Summary, Update> {
 export type RobotEvent =
   /** A message from `peer` added `items` new items. */
   | { readonly kind: "merged"; readonly items: number; readonly peer: RobotId }
-  /** The replica is complete. Emitted once per generation. */
+  /** The replica has all expected items. Emitted at most once each time the robot starts. */
   | { readonly kind: "converged" }
-  /** The replica is complete and the quiet period has elapsed. Emitted once per generation. */
+  /**
+   * The replica has all expected items and has received nothing new for `quietMs`. Emitted at most
+   * once each time the robot starts.
+   */
   | { readonly kind: "quiescent" };
 
 /**
@@ -69,17 +75,19 @@ export interface Effects<Summary, Update> {
   /** Reusable object that the robot fills in for each outgoing message. */
   readonly draft: Draft<Summary, Update>;
   /**
-   * Sends `message` to `to`.
+   * Sends `message` to the robot `to`.
    *
-   * @param message The shared draft. The next send overwrites it, so copy any fields needed later.
-   * @param position Index of `to` in the roster.
+   * @param message The reusable `draft` object. The next send overwrites it, so copy any fields
+   *   needed later.
+   * @param position Index of `to` in the peer list.
    */
   send(to: RobotId, message: Message<Summary, Update>, position: number): void;
   /** Reports a monitoring event. */
   event(event: RobotEvent): void;
   /**
-   * Called once per generation when the robot is done and may claim the win. The robot keeps
-   * responding to peers.
+   * Called when the robot has all items and the quiet period has elapsed, so it may try to become
+   * the winner of the run. Called at most once each time the robot starts. The robot keeps
+   * responding to peers afterward.
    */
   done(): void;
 }
@@ -87,9 +95,9 @@ export interface Effects<Summary, Update> {
 const NO_PEERS = new Roster([]);
 
 /** Number of array elements that {@linkcode Robot.suspend} writes. */
-export const SUSPENDED_NUMBERS = 4;
+export const SUSPENDED_STATE_LENGTH = 4;
 
-/** The generation and two flags are packed into one number. */
+/** `suspend` packs these two flags and the robot's generation into a single number. */
 const CONVERGED_FLAG = 1;
 const DONE_FLAG = 2;
 const GENERATION_UNIT = 4;
@@ -108,7 +116,7 @@ export class Robot<Summary, Update> {
   readonly #fanout: number;
   readonly #quiescence: Quiescence;
   #roster = NO_PEERS;
-  /** This robot's index in the roster, or -1 if it is not listed. */
+  /** This robot's index in the peer list, or -1 if it is not listed. */
   #position = -1;
   #seq = 0;
   #lamport = LAMPORT_START;
@@ -147,7 +155,7 @@ export class Robot<Summary, Update> {
   }
 
   /**
-   * Sets the peers to gossip with, ignoring this robot's own entry. Senders outside the roster get
+   * Sets the peers to gossip with, ignoring this robot's own entry. Senders that are not listed get
    * no reply, so a forged sender name cannot direct traffic at arbitrary targets.
    */
   setPeers(roster: Roster): void {
@@ -183,7 +191,7 @@ export class Robot<Summary, Update> {
    * Merges a message's update and responds to its summary.
    *
    * @param nowMs Current time in milliseconds.
-   * @param sender The sender's roster index, if known, to save a lookup.
+   * @param sender The sender's index in the peer list, if known, to save a lookup.
    * @returns The reason the update was refused, or `undefined` if it was not.
    * @throws InvariantViolation if the update conflicts with the stored state, which is left
    *   unchanged.
@@ -212,7 +220,7 @@ export class Robot<Summary, Update> {
     return refusal;
   }
 
-  /** Starts an exchange. `peer` is an index into the roster with this robot excluded. */
+  /** Starts a gossip exchange. `peer` is an index into the peer list, not counting this robot. */
   #beginExchange(peer: number, nowMs: number, effects: Effects<Summary, Update>): void {
     const to = this.#position < 0 || peer < this.#position ? peer : peer + 1;
     if (this.replica.begin !== undefined) {
@@ -240,8 +248,8 @@ export class Robot<Summary, Update> {
   }
 
   /**
-   * Restores the state that {@linkcode suspend} saved at offset `at`, taking the ID at roster index
-   * `position`.
+   * Restores the state that {@linkcode suspend} saved at offset `at`. This object then represents
+   * the robot at index `position` in the peer list.
    */
   resume(position: number, memory: Float64Array, at: number): void {
     this.#id = this.#roster.at(position);
@@ -267,7 +275,9 @@ export class Robot<Summary, Update> {
     for (const update of replies) this.#send(to, false, false, undefined, update, effects);
   }
 
-  /** Returns the roster index of `from`, or -1 if the sender is unknown or is this robot. */
+  /**
+   * Returns the index of `from` in the peer list, or -1 if the sender is unknown or is this robot.
+   */
   #recipient(from: RobotId, position: number | undefined): number {
     const to = position ?? this.#roster.positionOf(from);
     return to === this.#position ? -1 : to;

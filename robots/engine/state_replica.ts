@@ -58,7 +58,7 @@ export class StateReplica<State extends Entries> implements Replica<undefined, U
     return false;
   }
 
-  /** Returns the entry count. The total is unknown. */
+  /** Returns the number of stored entries. A CRDT has no expected total, so none is reported. */
   progress(): Progress {
     return { known: this.state.size };
   }

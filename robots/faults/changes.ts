@@ -9,7 +9,10 @@ import { zeroRange, flipBits, randomize, pad, truncate } from "./corruption.ts";
 import type { Copy, MessageContext } from "./outcome.ts";
 import { DELAY_MS_MAX, type RuleOf } from "./plan.ts";
 
-/** Maximum copies of one message across all rules of a plan. Bounds the cost of a send. */
+/**
+ * Maximum number of copies of one message across all rules of a plan. This limits the cost of
+ * sending a message.
+ */
 export const COPIES_MAX = 64;
 
 /** A rule that modifies a fraction of message copies or adds more copies. */

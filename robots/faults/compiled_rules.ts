@@ -91,7 +91,7 @@ export interface CompileContext {
   readonly draws: KeyedRandom;
   /** Randomness for decisions that all robots must agree on. */
   readonly sharedDraws: KeyedRandom;
-  /** All robots of the run, in order. */
+  /** Ordered list of all robots in the run. */
   readonly roster: Roster;
 }
 

@@ -13,7 +13,7 @@ import { duration, list } from "./format.ts";
  * ```ts
  * import { describeRule } from "./describe.ts";
  * console.log(describeRule({ kind: "loss", rate: 0.3, from: ["r1"], to: ["r2"] }));
- * // drop 30 % of messages from r1 to r2
+ * // drop 30% of messages from r1 to r2
  * ```
  */
 export function describeRule(rule: Rule): string {

@@ -1,5 +1,5 @@
 /**
- * Fault reports for observers.
+ * Types and helpers for reporting injected faults.
  *
  * @module
  */

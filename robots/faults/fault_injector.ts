@@ -26,8 +26,8 @@ export class FaultInjector {
   readonly #links = new Map<string, Map<string, LinkMessage>>();
 
   /**
-   * @param seed Default seed for a plan without one.
-   * @param robots All robots of the run, in order. Random partitions are chosen among them.
+   * @param seed Seed to use if the plan has none.
+   * @param robots All robots in the run, in order. Random partitions are chosen among them.
    * @param sharedSeed Default seed for decisions that all robots must agree on, such as partitions.
    */
   constructor(
@@ -48,7 +48,10 @@ export class FaultInjector {
     this.idle = this.#rules.length === 0;
   }
 
-  /** Live firing counts by rule index, including those added with {@linkcode recordFiring}. */
+  /**
+   * Number of times each rule has fired so far, by rule index. Includes calls to
+   * {@linkcode recordFiring}.
+   */
   get fired(): readonly number[] {
     return this.#fired;
   }
@@ -60,7 +63,7 @@ export class FaultInjector {
     return this.#fired.flatMap((count, rule) => (count === 0 ? [rule] : []));
   }
 
-  /** Records firings of a process or store rule. Safe to pass as a callback. */
+  /** Records that a process or store rule fired `count` times. Safe to pass as a callback. */
   readonly recordFiring = (rule: number, count = 1): void => {
     this.#fired[rule]! += count;
   };
@@ -112,7 +115,7 @@ export class FaultInjector {
         continue;
       }
       if (rule.delayer !== undefined) {
-        // Nothing is queued outside the rule's time window.
+        // Messages are not delayed outside the rule's time window.
         const delayMs = applies ? rule.delayer.delayMs(message) : 0;
         if (delayMs <= 0 || !isEffective) continue;
         copies ??= [originalCopy()];

@@ -28,12 +28,12 @@ export class FaultyClocks {
   readonly #jumps: readonly Episodes[];
   readonly #freezes: readonly Episodes[];
   readonly #recordFiring: RecordFiring;
-  /** Number of firings already recorded, by rule index and robot. */
+  /** Number of faults already recorded, by rule index and robot. */
   readonly #recorded = new Map<number, Map<number, number>>();
 
   /**
-   * @param seed Default seed for a plan without one. Must be the same for all readers of a clock.
-   * @param robots All robots of the run, in order.
+   * @param seed Seed to use if the plan has none. Must be the same for all readers of a clock.
+   * @param robots All robots in the run, in order.
    */
   constructor(
     plan: FaultPlan,
@@ -99,7 +99,10 @@ export class FaultyClocks {
     return frozenMs;
   }
 
-  /** Records a rule's unrecorded firings on a robot, up to firing number `last`. */
+  /**
+   * Records the faults that a rule has caused on a robot, up to fault number `last`, skipping any
+   * that were already recorded.
+   */
   #recordUpTo(rule: number, robot: number, last: number, countMax = Infinity): void {
     let robots = this.#recorded.get(rule);
     if (robots === undefined) this.#recorded.set(rule, (robots = new Map()));
@@ -115,7 +118,7 @@ function offsetOf(rule: RuleOf<"clock-skew" | "clock-drift">, nowMs: number): nu
   return (rule.rate - 1) * (nowMs - (rule.afterMs ?? 0));
 }
 
-/** Periods to schedule ahead, so that most readings hit the cache. */
+/** Number of fault periods to precompute, so that most clock readings hit the cache. */
 const AHEAD_PERIODS = 16;
 
 /** Lazily computed times at which one rule fires on each robot. */
@@ -136,7 +139,7 @@ class Episodes {
     this.#schedule = new Schedule(rule, ruleKey, draws, robots);
   }
 
-  /** Counts the episodes that started on `robot` at or before `nowMs`. */
+  /** Counts the clock jumps or freezes that started on `robot` at or before `nowMs`. */
   countStarted(robot: number, nowMs: number): number {
     if (nowMs >= this.#listedMs) this.#list(nowMs + AHEAD_PERIODS * this.rule.everyMs);
     const times = this.#byRobot.get(robot) ?? [];
@@ -149,7 +152,7 @@ class Episodes {
     return low;
   }
 
-  /** Returns the start time of episode `n` (1-based). */
+  /** Returns the start time of the robot's nth clock jump or freeze, counting from 1. */
   atMs(robot: number, n: number): number {
     return this.#byRobot.get(robot)![n - 1]!;
   }

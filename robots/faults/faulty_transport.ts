@@ -1,6 +1,6 @@
 /**
- * Transport wrapper that injects faults. The plan is applied when sending, so exactly once per
- * message. The underlying transport may lose further messages.
+ * Transport wrapper that injects faults. The fault plan is applied only by the sender, so each
+ * message is evaluated exactly once. The underlying transport may lose further messages.
  *
  * @module
  */
@@ -38,7 +38,9 @@ export interface FaultyTransportOptions {
   readonly inner: Transport;
   /** The initial fault plan. @default NO_FAULTS */
   readonly plan?: FaultPlan;
-  /** Default seed for a plan without one. Include the generation to vary faults across restarts. */
+  /**
+   * Seed to use if the plan has none. Use a different seed after each restart to vary the faults.
+   */
   readonly seed: string;
   /**
    * Default seed for decisions that all robots must agree on, such as the sides of a partition.
@@ -47,7 +49,7 @@ export interface FaultyTransportOptions {
    * @default `seed`
    */
   readonly sharedSeed?: string;
-  /** All robots of the run, in order. Random partitions are chosen among them. @default [] */
+  /** All robots in the run, in order. Random partitions are chosen among them. @default [] */
   readonly robots?: readonly string[];
   /** Clock and timers for delays and time windows. @default REAL_TIME */
   readonly timers?: Timers;
@@ -91,7 +93,10 @@ export class FaultyTransport implements Transport {
     this.#injector = this.#createInjector(options.plan ?? NO_FAULTS);
   }
 
-  /** The injector for the active plan, with firing counts since that plan was set. */
+  /**
+   * The injector for the active plan. It counts how often each rule has fired since the plan was
+   * set.
+   */
   get injector(): FaultInjector {
     return this.#injector;
   }
@@ -190,7 +195,8 @@ export class FaultyTransport implements Transport {
     const cancel = this.#timers.after(delayMs, () => {
       this.#cancels.delete(cancel);
       this.#heldBytes -= bytes.length;
-      // The original `send` has already resolved. The next one will report a broken transport.
+      // The original `send` has already resolved, so report the message as lost. If the transport
+      // is broken, the next `send` will fail.
       this.#inner.send(to, bytes, options).catch(() => {
         if (!this.#closed) this.#handlers?.lost(to, 1, "unreachable");
       });

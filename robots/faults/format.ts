@@ -6,12 +6,15 @@
 import type { Victims } from "./rule_fields.ts";
 import { percent } from "../engine/format.ts";
 
-/** Formats a rate, such as "30 % of messages" or "all messages". */
+/** Formats a rate, such as "30% of messages" or "all messages". */
 export function fraction(rate: number, of: string): string {
   return rate === 1 ? `all ${of}` : `${percent(rate)} of ${of}`;
 }
 
-/** Formats a duration, such as "20 ms", or with `moreMs` a range, such as "0.5 to 1.5 s". */
+/**
+ * Formats a duration, such as "20 ms". If `moreMs` is given, formats a range, such as "0.5 to 1.5
+ * s".
+ */
 export function duration(timeMs: number, moreMs = 0): string {
   const unit = timeMs + moreMs >= 1000 ? { ms: 1000, name: "s" } : { ms: 1, name: "ms" };
   const from = round(timeMs / unit.ms);

@@ -1,5 +1,5 @@
 /**
- * Crashes and delays triggered by a start, a winner claim or a file write. See
+ * Crashes and delays that occur when a robot starts, claims the win or writes the output file. See
  * `process_schedule.ts` for periodic crashes.
  *
  * @module
@@ -21,7 +21,10 @@ export interface PendingCrash {
 /** Upper bound for the start of a crash loop, because `Schedule.between` needs a finite end. */
 const LOOP_BEGINS_MS_MAX = Number.MAX_SAFE_INTEGER;
 
-/** Offset for random keys, to avoid colliding with the schedule's keys, which start at 0. */
+/**
+ * Offset added to the keys of a crash loop's random draws, so that they do not collide with the
+ * schedule's keys, which start at 0.
+ */
 const LOOP_DRAWS = 1_000_000;
 
 /** Applies process lifecycle rules. Robots are addressed by index. */
@@ -39,8 +42,8 @@ export class LifecycleFaults {
   readonly #crashes: number[];
 
   /**
-   * @param seed Default seed for a plan without one. Must be the same in all processes.
-   * @param robots All robots of the run, in order.
+   * @param seed Seed to use if the plan has none. Must be the same in all processes.
+   * @param robots All robots in the run, in order.
    * @param priorCrashes Crash counts by rule index from before this process restarted.
    */
   constructor(
@@ -94,7 +97,7 @@ export class LifecycleFaults {
     return undefined;
   }
 
-  /** Returns whether `robot` crashes between sending its claim and receiving the response. */
+  /** Returns whether `robot` crashes after claiming the win but before receiving the response. */
   crashesAtClaim(robot: number, sinceStartMs: number): boolean {
     return this.#shouldCrash(this.#atClaim, robot, sinceStartMs);
   }

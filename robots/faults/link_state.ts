@@ -1,7 +1,7 @@
 /**
  * Rules with per-link state: message counters, burst state and queues. They see every matching
- * message, even outside their time window or after another rule dropped it, so neither affects the
- * outcome of later messages.
+ * message, even one that is outside their time window or already dropped, so that time windows and
+ * other rules do not affect the outcome of later messages.
  *
  * @module
  */

@@ -20,7 +20,10 @@ import {
 import { pluralize, percent } from "../engine/format.ts";
 import { duration, fraction } from "./format.ts";
 
-/** Number of bytes a rule may modify or append. The maximum already destroys a typical message. */
+/**
+ * Number of bytes that a rule may modify or append. The upper limit is enough to overwrite a
+ * typical message entirely.
+ */
 const bytes = integer(1, 1024);
 
 export const MESSAGE_RULES = {
@@ -60,7 +63,7 @@ export const MESSAGE_RULES = {
 
   /** Drops every nth message on each link. */
   "periodic-loss": define({
-    // The maximum exceeds the number of messages a link carries in a run.
+    // The upper limit for `every` is more than the number of messages that a link carries in a run.
     fields: { ...scope, every: integer(1, 1_000_000) },
     fault: "lost",
     describe: (rule) => `drop 1 in ${rule.every} ${messages(rule)} on each link`,
@@ -136,8 +139,8 @@ export const MESSAGE_RULES = {
       ...scope,
       minMs: delayMs,
       /**
-       * Smaller values give a heavier tail. Below 0.1 the cap dominates; above 100 delays barely
-       * vary.
+       * Pareto shape parameter. Smaller values give a heavier tail. Below 0.1, the delay limit
+       * dominates the distribution; above 100, delays barely vary.
        */
       shape: between(0.1, 100),
       rate: optional(rate),
@@ -159,7 +162,8 @@ export const MESSAGE_RULES = {
 
   /** Rate-limits each link. Excess messages queue for at most {@linkcode DELAY_MS_MAX}. */
   throttle: define({
-    // A lower rate amounts to a partition, and no robot sends at a higher one.
+    // A rate below this range is effectively a partition, and no robot sends faster than the upper
+    // limit.
     fields: { ...scope, messagesPerSec: between(0.01, 1_000_000) },
     fault: "delayed",
     describe: (rule) =>
@@ -215,7 +219,7 @@ export const MESSAGE_RULES = {
   }),
 };
 
-/** Describes the affected messages, such as "30 % of messages". */
+/** Describes the affected messages, such as "30% of messages". */
 function affected(rule: Scope & { readonly rate?: number }): string {
   return fraction(rule.rate ?? 1, messages(rule));
 }

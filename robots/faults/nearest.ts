@@ -1,5 +1,5 @@
 /**
- * Spelling suggestions.
+ * Suggests the closest valid name for a misspelled one.
  *
  * @module
  */

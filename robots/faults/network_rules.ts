@@ -9,7 +9,7 @@ import type { FaultPlan, Rule } from "./plan.ts";
 export interface NetworkFaults {
   readonly loss: number;
   readonly duplicate: number;
-  /** Each message is delayed by between `delayMs` and twice that. */
+  /** Minimum message delay. The actual delay is between `delayMs` and `2 * delayMs`. */
   readonly delayMs: number;
 }
 

@@ -14,10 +14,13 @@ const amongTwo = { robots: optional({ ...robots, distinctMin: 2 }), ...window };
 /** Fields of a random partition that needs at least three robots. */
 const amongThree = { robots: optional({ ...robots, distinctMin: 3 }), ...window };
 
-/** Interval at which the sides are reshuffled. If omitted, they are chosen once. */
+/**
+ * Interval at which robots are reassigned to the sides of the partition. If omitted, the sides
+ * never change.
+ */
 const reshuffle = { everyMs: optional(everyMs) };
 
-/** Partition rules whose sides are chosen at random. */
+/** Rules that assign robots to the sides of a partition at random. */
 export const SHAPE_RULES = {
   /** Partitions the robots into two halves. With an odd count, the second half is larger. */
   halves: define({
@@ -61,7 +64,10 @@ export const SHAPE_RULES = {
     example: { everyMs: 1000, afterMs: 7000, untilMs: 8000 },
   }),
 
-  /** Partitions the robots into new random halves for the first `forMs` of every `everyMs`. */
+  /**
+   * Splits the robots into two new random halves every `everyMs`, and heals the partition after
+   * `forMs`.
+   */
   flapping: define({
     fields: { ...amongTwo, everyMs, forMs },
     describe: (rule) =>

@@ -45,7 +45,7 @@ export interface FaultPlan {
   readonly rules: readonly Rule[];
 }
 
-/** Maximum rules per plan. Bounds the work per message. */
+/** Maximum number of rules in a plan. This limits the work done for each message. */
 export const RULES_MAX = 256;
 
 /** The empty plan. */

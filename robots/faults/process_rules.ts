@@ -26,7 +26,9 @@ const downMs = delayMs;
 const clockMs = between(-86_400_000, 86_400_000);
 
 export const PROCESS_RULES = {
-  /** Kills one robot, which restarts with its initial share. */
+  /**
+   * Kills one robot, which restarts with only the words of the secret that it was initially given.
+   */
   crash: define({
     fields: { ...victims, everyMs, downMs },
     describe: (rule) =>
@@ -34,7 +36,7 @@ export const PROCESS_RULES = {
     example: { everyMs: 1000, downMs: 100 },
   }),
 
-  /** Kills one robot and erases its share, so it restarts with no words. */
+  /** Kills one robot and erases its part of the secret, so that it restarts with no words. */
   "crash-amnesia": define({
     fields: { ...victims, everyMs, downMs },
     describe: (rule) =>
@@ -57,7 +59,7 @@ export const PROCESS_RULES = {
     example: { everyMs: 20_000, downMs: 300 },
   }),
 
-  /** Kills a robot after it sends its winner claim, before the response arrives. */
+  /** Kills a robot after it claims the win but before the response arrives. */
   "crash-at-claim": define({
     fields: { ...victims, times },
     describe: (rule) =>
@@ -113,7 +115,7 @@ export const PROCESS_RULES = {
 
   /** Changes the clock rate while the rule applies. Afterward, clocks return to true time. */
   "clock-drift": define({
-    /** `rate` is clock milliseconds per true millisecond. */
+    /** `rate` is the clock's speed relative to real time, so 2 means twice as fast. */
     fields: { ...victims, rate: between(0.1, 10) },
     describe: (rule) => `run the clocks of ${targets(rule)} ${rule.rate} times as fast`,
     example: { rate: 1.5, robots: ["r4"] },

@@ -23,7 +23,7 @@ const SCHEDULED_KINDS = [
 /** A rule that fires on a schedule rather than in response to an event. */
 export type ScheduledRule = RuleOf<(typeof SCHEDULED_KINDS)[number]>;
 
-/** Robot index of a fault that does not target a robot. */
+/** Placeholder robot index for a fault that does not target any robot. */
 export const NO_ROBOT = -1;
 
 /** One scheduled fault. */
@@ -66,7 +66,7 @@ export class Schedule {
   /**
    * @param ruleKey The rule's entry in `ruleKeys`.
    * @param draws Must have the same seed in all processes.
-   * @param robots All robots of the run, in order.
+   * @param robots All robots in the run, in order.
    */
   constructor(rule: ScheduledRule, ruleKey: number, draws: KeyedRandom, robots: readonly string[]) {
     this.#rule = rule;

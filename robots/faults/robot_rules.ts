@@ -10,7 +10,7 @@ import { appliesAt, type FaultPlan, type Rule, type RuleKind, type Victims } fro
 export class RobotRule<R extends Victims> {
   readonly rule: R;
   readonly index: number;
-  /** First key component of the rule's random draws. */
+  /** Hash that identifies the rule, used to derive its random numbers. */
   readonly ruleKey: number;
   readonly #robots: ReadonlySet<number> | undefined;
 

@@ -23,7 +23,7 @@ export interface RuleDefinition<F extends Fields> {
   readonly fault?: FaultKind;
   /** Describes a rule, excluding its links and time window. */
   readonly describe: (rule: ValuesOf<F>) => string;
-  /** An example for robots r1 to r5 that fires within a minute of heavy traffic. */
+  /** An example rule for robots r1 to r5. It must fire within a minute under heavy traffic. */
   readonly example: ValuesOf<F>;
 }
 

@@ -41,16 +41,21 @@ export type ValuesOf<F extends Fields> = {
   readonly [K in Exclude<keyof F, OptionalKey<F>>]: Values[F[K]["takes"]];
 } & { readonly [K in OptionalKey<F>]?: Values[F[K]["takes"]] };
 
-/** Maximum delay, outage or period of a rule: ten minutes, longer than any run waits. */
+/**
+ * Maximum delay, outage or period of a rule. Ten minutes is longer than a run is expected to wait.
+ */
 export const DELAY_MS_MAX = 600_000;
 
 /** Minimum period of a rule. Bounds the number of faults a plan can schedule. */
 export const EVERY_MS_MIN = 1;
 
-/** Maximum extra copies of a message or tick per rule. */
+/** Maximum number of extra copies of a message or tick that one rule may create. */
 export const DUPLICATE_COPIES_MAX = 16;
 
-/** Maximum event-triggered crashes per rule. Exceeds the supervisor's restart limit. */
+/**
+ * Maximum number of event-triggered crashes per rule. It is higher than the supervisor's restart
+ * limit.
+ */
 const TIMES_MAX = 1000;
 
 export function between(min: number, max: number): NumberField {
@@ -87,9 +92,9 @@ export const window = {
 
 /** Fields that restrict a rule to certain links. */
 export const links = {
-  /** Senders. Defaults to all robots. */
+  /** Filters messages by sender. If omitted, all senders match. */
   from: optional(robots),
-  /** Receivers. Defaults to all robots. */
+  /** Filters messages by receiver. If omitted, all receivers match. */
   to: optional(robots),
   ...window,
 };
@@ -97,11 +102,14 @@ export const links = {
 /** Fields that restrict a rule to certain messages. */
 export const scope = {
   ...links,
-  /** Matches only messages with an update, or only those without. Defaults to both. */
+  /** Filters messages by whether they carry an update. If omitted, all messages match. */
   carrying: optional({ takes: "carrying" }),
 };
 
-/** Fields that restrict a rule to certain robots. Defaults to all robots. */
+/**
+ * Fields that restrict a rule to certain robots. If `robots` is omitted, the rule applies to all of
+ * them.
+ */
 export const victims = { robots: optional(robots), ...window };
 
 export type FaultWindow = ValuesOf<typeof window>;

@@ -8,7 +8,8 @@ import { type KeyedRandom, shuffle } from "../engine/random.ts";
 import type { ShapeRule } from "./plan.ts";
 
 /**
- * A partition shape. `third` splits off just under a third, so two such failures leave a majority.
+ * A partition topology. `third` isolates just under a third of the robots, so that a majority
+ * remains even after two such faults.
  */
 export type Shape = ShapeRule["kind"] | "third";
 

@@ -1,6 +1,6 @@
 /**
- * Faults in the winner channel and the output file. `process_schedule.ts` schedules store data
- * loss.
+ * Faults that affect claiming the win and writing the output file. Data loss in the store is
+ * scheduled by `process_schedule.ts`.
  *
  * @module
  */
@@ -9,7 +9,10 @@ import { type RobotRule, robotRulesOf } from "./robot_rules.ts";
 import type { RecordFiring } from "./outcome.ts";
 import type { FaultPlan, RuleOf } from "./plan.ts";
 
-/** The faults applied to a claim's response. The claim itself always reaches the store. */
+/**
+ * The faults applied to the response when a robot claims the win. The request itself always reaches
+ * the store.
+ */
 export interface ClaimFaults {
   /** Whether the response is dropped. */
   readonly replyLost: boolean;
@@ -17,12 +20,12 @@ export interface ClaimFaults {
   readonly delayMs: number;
 }
 
-/** Shared outcome for unaffected claims. */
+/** Shared result for a winner claim that no fault affects. */
 export const CLAIM_UNAFFECTED: ClaimFaults = { replyLost: false, delayMs: 0 };
 
 /** Applies store rules. Robots are addressed by index. */
 export class StoreFaults {
-  /** Whether the plan has no rules for claims, outages or file writes. */
+  /** Whether the plan has no rules for winner claims, store outages or file writes. */
   readonly idle: boolean;
   readonly #replyLosses: readonly RobotRule<RuleOf<"claim-reply-loss">>[];
   readonly #delays: readonly RobotRule<RuleOf<"claim-delay">>[];
@@ -33,8 +36,8 @@ export class StoreFaults {
   readonly #recordFiring: RecordFiring;
 
   /**
-   * @param seed Default seed for a plan without one. Must be the same in all processes.
-   * @param robots All robots of the run, in order.
+   * @param seed Seed to use if the plan has none. Must be the same in all processes.
+   * @param robots All robots in the run, in order.
    */
   constructor(
     plan: FaultPlan,
@@ -54,9 +57,9 @@ export class StoreFaults {
   }
 
   /**
-   * Decides the outcome of a claim that reaches the store.
+   * Decides which faults apply when a robot's claim to be the winner reaches the store.
    *
-   * @param attempt Claim number, unique per robot.
+   * @param attempt Attempt number, unique per robot.
    */
   claim(robot: number, attempt: number, sinceStartMs: number): ClaimFaults {
     if (this.idle) return CLAIM_UNAFFECTED;

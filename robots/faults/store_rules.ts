@@ -1,5 +1,5 @@
 /**
- * Fault rules for the store that holds the winner claim, and for the output file.
+ * Fault rules for the store that records which robot won, and for the output file.
  *
  * @module
  */
@@ -8,7 +8,7 @@ import { delayMs, everyMs, forMs, rate, type Victims, victims, window } from "./
 import { targets, duration, list, fraction } from "./format.ts";
 
 export const STORE_RULES = {
-  /** The store receives a claim, but its response is dropped. */
+  /** The store receives a robot's claim to be the winner, but the response is dropped. */
   "claim-reply-loss": define({
     fields: { ...victims, rate },
     describe: (rule) => `drop the responses to ${fraction(rule.rate, "claims")}${by(rule)}`,
@@ -21,7 +21,10 @@ export const STORE_RULES = {
     example: { delayMs: 40 },
   }),
 
-  /** Periodic store outages. The phase is random but the same for all robots. */
+  /**
+   * Makes the store unreachable periodically. Outages start at a random offset that is the same for
+   * all robots.
+   */
   "store-outage": define({
     fields: { ...victims, everyMs, forMs },
     describe: (rule) =>
@@ -29,7 +32,7 @@ export const STORE_RULES = {
     example: { everyMs: 5000, forMs: 500 },
   }),
 
-  /** The store loses all claims, like Redis restarting without persistence. */
+  /** The store loses its record of the winner, as if Redis had restarted without persistence. */
   "store-amnesia": define({
     fields: { ...window, everyMs },
     describe: (rule) => `erase all claims from the store about every ${duration(rule.everyMs)}`,

@@ -33,8 +33,8 @@ export class TickFaults {
   readonly #recordFiring: RecordFiring;
 
   /**
-   * @param seed Default seed for a plan without one.
-   * @param robots All robots of the run, in order.
+   * @param seed Seed to use if the plan has none.
+   * @param robots All robots in the run, in order.
    */
   constructor(
     plan: FaultPlan,

@@ -8,7 +8,9 @@
  * @module
  */
 
-/** Cluster time. Monotonic if the local clock is monotonic. */
+/**
+ * A clock that follows the latest time seen in the cluster. It is monotonic if the local clock is.
+ */
 export class ClusterClock {
   readonly #localMs: () => number;
   #offsetMs = 0;

@@ -15,7 +15,7 @@ import type { Journal } from "../storage/journal.ts";
 
 /**
  * The journal is compacted once it has grown by this many bytes plus twice the snapshot size, which
- * amortizes the cost. Without compaction, a counter would grow it with every increment.
+ * amortizes the cost. Without compaction, the journal would grow with every counter increment.
  */
 const REPLACED_BYTES_MAX = 64 * 1024;
 
@@ -25,7 +25,7 @@ const RECORD_ENTRIES = 1000;
 export class EntryJournal {
   readonly #journal: Journal;
   readonly #state: Reconcilable;
-  /** Slots of the entries not yet written to the journal. */
+  /** Storage slots of the CRDT entries that have not been written to the journal yet. */
   readonly #unsaved = new Set<number>();
   /** Bytes appended since the last snapshot. */
   #addedBytes = 0;

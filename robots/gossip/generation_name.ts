@@ -1,7 +1,7 @@
 /**
- * Unique names for the generations of a node. A killed node restarts with the same ID but no
- * memory, so names in its data, such as counter entries and generated IDs, must identify the
- * generation.
+ * Unique names for the generations (process starts) of a node. A killed node restarts with the same
+ * ID but without its state, so counter entries and generated IDs must identify the generation as
+ * well as the node.
  *
  * @module
  */
@@ -10,7 +10,10 @@ import type { Node } from "../node/node.ts";
 
 const RADIX = 36;
 
-/** The collision probability is about 1 in 50,000 for 10,000 generations and 1 in 10^9 for 100. */
+/**
+ * Length of the random suffix. The probability of a collision is about 1 in 10^9 after 100 restarts
+ * and 1 in 50,000 after 10,000.
+ */
 const GENERATION_CHARS = 8;
 
 /** Returns a new random generation name, such as `n0.4fzyo82m`. */

@@ -28,13 +28,19 @@ import { ClusterClock } from "./cluster_clock.ts";
 import { GossipReplica } from "./gossip_replica.ts";
 import { NodeTransport, RobotNames } from "./node_transport.ts";
 
-/** At this interval, five nodes usually converge within half a second after a partition heals. */
+/**
+ * Default anti-entropy interval. With it, five nodes usually converge within half a second after a
+ * partition heals.
+ */
 export const PERIOD_MS_DEFAULT = 500;
 
-/** Long enough to batch writes at hundreds per second without adding noticeable latency. */
+/**
+ * Default push delay. It batches writes that arrive at hundreds per second without adding
+ * noticeable latency.
+ */
 export const PUSH_MS_DEFAULT = 20;
 
-/** Generations are random numbers from 1 to this limit; the wire field is a uint32. */
+/** Upper bound of the random number that identifies a process start. The wire field is a uint32. */
 const GENERATION_MAX = 2 ** 32 - 1;
 
 /** Maximum number of rejected messages to log. */
@@ -47,7 +53,7 @@ const REJECTIONS_LOGGED_MAX = 20;
 export interface GossipOptions {
   /** Anti-entropy interval in milliseconds. @default 500 */
   readonly periodMs?: number;
-  /** Time to batch new entries before pushing them, in milliseconds. May be 0. @default 20 */
+  /** How long to batch new entries before pushing them, in milliseconds. May be 0. @default 20 */
   readonly pushMs?: number;
   /**
    * Number of random peers that new entries are pushed to. If this does not cover all peers,
@@ -82,7 +88,7 @@ export interface GossipEnvironment extends Environment {
   readonly changed?: () => void;
 }
 
-/** A handle to a running replication. */
+/** A handle for controlling the replication of a CRDT. */
 export interface Gossip {
   /** The replica that wraps the replicated state. */
   readonly replica: GossipReplica;

@@ -20,7 +20,7 @@ import { entryMessages, isOpening } from "../reconcile/entry_transfer.ts";
 import { MESSAGE_BYTES_MAX } from "../transport/transport.ts";
 import { EntryJournal } from "./entry_journal.ts";
 
-/** Bytes reserved for the engine's envelope. */
+/** Bytes of each message that are reserved for the gossip engine's envelope. */
 const ENVELOPE_BYTES = 256;
 
 const LIMITS = {
@@ -67,7 +67,7 @@ export class GossipReplica extends StateReplica<Entries> {
   readonly #forwards: () => boolean;
   readonly #journal: EntryJournal | undefined;
   readonly #onMerged: (() => void) | undefined;
-  /** Slots of the entries waiting to be pushed. Superseded entries are removed. */
+  /** Storage slots of the CRDT entries waiting to be pushed. Overwritten entries are removed. */
   readonly #pending = new Set<number>();
   #isMerging = false;
   #round: Round = { kind: "push", messages: [] };
@@ -162,7 +162,7 @@ export class GossipReplica extends StateReplica<Entries> {
   override merge(update: Uint8Array, source: Origin, nowMs: number): MergeOutcome<Uint8Array> {
     const provider = this.#provider(nowMs);
     if (provider !== undefined && isOpening(update)) return { kind: "known" };
-    // Merging a peer's causal context can collect tombstones.
+    // Save first, because merging a peer's causal context can garbage-collect unsaved tombstones.
     this.saveJournal();
     this.#isMerging = true;
     try {
@@ -178,7 +178,10 @@ export class GossipReplica extends StateReplica<Entries> {
     }
   }
 
-  /** Returns the sender of an active bulk transfer. Other peers would only send duplicates. */
+  /**
+   * Returns the peer that is sending a bulk transfer, if any. Syncing with other peers during the
+   * transfer would only fetch duplicates.
+   */
   #provider(nowMs: number): RobotId | undefined {
     return Math.abs(nowMs - this.#bulk.atMs) < BULK_PAUSE_MS ? this.#bulk.from : undefined;
   }

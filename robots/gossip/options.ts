@@ -10,7 +10,7 @@ import { oneOf, parseOptions, integerOption } from "../node/options.ts";
 /**
  * Upper bound for intervals. A test run lasts about a minute, so longer timers would never fire.
  */
-const WAIT_MS_MAX = 60_000;
+const INTERVAL_MS_MAX = 60_000;
 
 const PEERS_MAX = 1000;
 
@@ -26,11 +26,11 @@ export function gossipOptions(
   defaults: Pick<GossipOptions, "pushMs"> = {},
 ): Required<Omit<GossipOptions, "isPersistent">> {
   const options = parseOptions(args, {
-    "period-ms": integerOption(PERIOD_MS_DEFAULT, 1, WAIT_MS_MAX, "anti-entropy interval"),
+    "period-ms": integerOption(PERIOD_MS_DEFAULT, 1, INTERVAL_MS_MAX, "anti-entropy interval"),
     "push-ms": integerOption(
       defaults.pushMs ?? PUSH_MS_DEFAULT,
       0,
-      WAIT_MS_MAX,
+      INTERVAL_MS_MAX,
       "time to batch writes before pushing them",
     ),
     fanout: integerOption(PEERS_MAX, 1, PEERS_MAX, "maximum number of peers to push each write to"),

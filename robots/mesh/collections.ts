@@ -24,13 +24,13 @@ export class MeshMap<V extends MeshInput = Value> {
   protected readonly store: MeshStore;
   protected readonly prefix: string;
 
-  /** Internal. Applications get collections from the methods of `Mesh`. */
+  /** For internal use only. Applications create collections by calling the methods of `Mesh`. */
   constructor(store: MeshStore, name: string) {
     this.store = store;
     this.prefix = prefixOf(KIND.map, name);
   }
 
-  /** Number of visible keys. */
+  /** Number of keys, excluding ephemeral keys whose writer is no longer alive. */
   get size(): number {
     return this.store.count(this.prefix);
   }
@@ -72,7 +72,8 @@ export class MeshMap<V extends MeshInput = Value> {
    * @throws MeshClosedError if the key exists and the mesh is closed.
    */
   delete(key: string): boolean {
-    // Keep hidden ephemeral keys: their owner is only presumed dead and may return.
+    // Do not delete an ephemeral key that is hidden because its writer is presumed dead: the writer
+    // may return.
     return this.has(key) && this.store.delete(this.prefix + key);
   }
 
@@ -99,7 +100,7 @@ export class MeshSet<V extends Json> {
   readonly #store: MeshStore;
   readonly #prefix: string;
 
-  /** Internal. Applications get collections from the methods of `Mesh`. */
+  /** For internal use only. Applications create collections by calling the methods of `Mesh`. */
   constructor(store: MeshStore, name: string) {
     this.#store = store;
     this.#prefix = prefixOf(KIND.set, name);
@@ -153,7 +154,7 @@ export class MeshSet<V extends Json> {
 export interface LogEntry<V extends MeshInput = Value> {
   /** The appended value. */
   readonly value: V;
-  /** Mesh time of the append, in milliseconds since the Unix epoch. */
+  /** Time of the append on the mesh's shared clock, in milliseconds since the Unix epoch. */
   readonly atMs: number;
   /** ID of the node that appended the entry. */
   readonly origin: string;
@@ -170,7 +171,7 @@ export class MeshLog<V extends MeshInput = Value> {
   readonly #nowMs: () => number;
   #last = "";
 
-  /** Internal. Applications get collections from the methods of `Mesh`. */
+  /** For internal use only. Applications create collections by calling the methods of `Mesh`. */
   constructor(store: MeshStore, name: string, nowMs: () => number) {
     this.#store = store;
     this.#prefix = prefixOf(KIND.log, name);
@@ -189,7 +190,7 @@ export class MeshLog<V extends MeshInput = Value> {
    * @throws MeshClosedError if the mesh is closed.
    */
   append(value: V): string {
-    // Sort after every known entry, even if mesh time has moved backward.
+    // Make the new entry sort after all known entries, even if the shared clock has moved backward.
     const [latestMs, count] = parseCursor(this.#last);
     const atMs = Math.max(Math.trunc(this.#nowMs()), latestMs);
     const number = atMs === latestMs ? count + 1 : 0;

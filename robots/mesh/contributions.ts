@@ -1,10 +1,10 @@
 /**
- * Merged values, stored as one contribution per node generation. A contribution's key is the
- * value's key followed by the generation name, so writers never overwrite each other.
+ * Storage for counters and merged maps. Each generation (process start) of a node stores its own
+ * contribution to a value. The contribution's key is the value's key followed by the generation
+ * name, so writers never overwrite each other.
  *
- * To keep contributions from accumulating across restarts, each generation folds those of its
- * node's previous generations into its own. The old ones are deleted once all members have seen the
- * combined contribution.
+ * To keep contributions from accumulating, a restarted node folds its earlier contributions into
+ * its current one. The earlier ones are deleted once all members have seen the result.
  *
  * @module
  */
@@ -16,16 +16,19 @@ import type { Json } from "./values.ts";
 /** A function that merges two values. It must be commutative, associative and idempotent. */
 export type Merge<V extends Json> = (a: V, b: V) => V;
 
-/** A generation's subtotal, optionally followed by the older generations already included in it. */
+/**
+ * The amount that one generation (process start) added to a counter, optionally followed by the
+ * names of the older generations whose amounts it includes.
+ */
 export type Count = number | readonly [count: number, ...included: string[]];
 
-/** Separates the value's key from the generation name. */
+/** Separates the application's key from the writer's generation name in a stored key. */
 export const SEPARATOR = "\0";
 
-/** Contributions to one value, keyed by generation name. */
+/** Each writer's contribution to one merged value, keyed by the writer's generation name. */
 export type Contributions<V extends Json> = ReadonlyMap<string, V>;
 
-/** Rules for folding several contributions into one. */
+/** Rules for combining the contributions that a node made to a value across restarts. */
 export interface Compactor<S extends Json> {
   /** Combines the given contributions into a single one owned by `writer`. */
   join(contributions: Contributions<S>, writer: string): S;
@@ -33,9 +36,9 @@ export interface Compactor<S extends Json> {
   includes(combined: S, generation: string, contribution: S): boolean;
 }
 
-/** Rules for computing a value from its contributions. */
+/** Rules for computing a merged value from the contributions of all writers. */
 export interface Aggregator<V extends Json, S extends Json = V> extends Compactor<S> {
-  /** Returns a generation's contribution after adding `value`. */
+  /** Returns the result of adding `value` to one writer's contribution. */
   add(contribution: S | undefined, value: V): S;
   /** Computes the merged value from one or more contributions. */
   total(contributions: Contributions<S>): V;
@@ -53,7 +56,7 @@ export const SUM: Aggregator<number, Count> = {
 };
 
 export function createAggregator<V extends Json>(merge: Merge<V>): Aggregator<V> {
-  // Merge copies, because callers may mutate the result.
+  // Copy the values before merging them, because callers may mutate the result.
   const total = (contributions: Contributions<V>): V =>
     Array.from(contributions.values(), copyOf).reduce((a, b) => merge(a, b));
   return {
@@ -90,7 +93,10 @@ export function addToCount(value: Count, delta: number): Count {
   return typeof value === "number" ? value + delta : [value[0] + delta, ...includedIn(value)];
 }
 
-/** Sums a counter's contributions, skipping those already included in another. */
+/**
+ * Sums the contributions to a counter, skipping any that were already folded into another
+ * contribution.
+ */
 export function sumOf(contributions: Contributions<Count>): number {
   const included = new Set([...contributions.values()].flatMap(includedIn));
   let sum = 0;

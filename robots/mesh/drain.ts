@@ -1,5 +1,5 @@
 /**
- * Replicates the state of an in-memory node to a peer before shutdown, when it would be lost.
+ * Replicates an in-memory node's state to a peer before shutdown, so that the state is not lost.
  *
  * @module
  */
@@ -24,7 +24,7 @@ export async function drain(core: MeshCore, timeoutMs: number): Promise<void> {
     return others.some(([name, seen]) => core.isAlive(name) && !exceedsVersions(target, seen));
   };
   while (!core.isStopped && core.membership.size > 1 && !isDone() && performance.now() < endMs) {
-    // Flushing triggers an anti-entropy round, which reveals what the peer has seen.
+    // Flushing triggers an anti-entropy round, in which the peer reports which writes it has.
     core.flush(() => {});
     await sleep(SYNC_INTERVAL_MS);
   }

@@ -1,10 +1,11 @@
 /**
- * Garbage-collects what previous generations of a node left behind: their names in version vectors,
- * and the keys they owned. Only the node's current generation may start this, because a previous
- * one may have persisted writes that no other member has seen.
+ * Garbage-collects the version vector entries and keys of a node's previous generations (process
+ * starts). Only the current generation may start the collection, because a previous one may have
+ * persisted writes that no other member has seen.
  *
- * Once every member has reported the same state and roster as this node, this node has all
- * surviving writes of its previous generations. See "Collecting old generations" in ALGORITHM.md.
+ * Once every member has reported the same state and member list as this node, the node assumes that
+ * it has all surviving writes of its previous generations. See "Collecting old generations" in
+ * ALGORITHM.md.
  *
  * @module
  */
@@ -15,7 +16,8 @@ import type { Member } from "./member.ts";
 import type { Membership } from "./membership.ts";
 
 /**
- * Callback for adopting the keys of previous generations, once all members have seen their writes.
+ * Callback that takes over the keys this node owned before it restarted. It is first called once
+ * all members have seen the writes made before the restart.
  *
  * @param isReplicated False on the first call. True on the second, when all members have also seen
  *   the writes made during the first.
@@ -26,12 +28,14 @@ export class GenerationCollector {
   readonly #state: KvMap;
   readonly #membership: Membership;
   readonly #onInherit: InheritCallback;
-  /** Per member, the roster hash at the time its state last matched the local state. */
+  /**
+   * For each member, the hash of the member list when that member was last in sync with this node.
+   */
   readonly #syncedRosters = new Map<string, number>();
-  /** Whether this node is known to have all surviving writes of its previous generations. */
+  /** Whether this node has received all surviving writes that it made before it restarted. */
   #hasAllWrites = false;
   #phase: "none" | "started" | "done" = "none";
-  /** Sequence number of the last write made in the first adoption phase. */
+  /** Sequence number of the last write made while taking over the keys of previous generations. */
   #lastWrite = 0;
 
   constructor(state: KvMap, membership: Membership, onInherit: InheritCallback) {
@@ -41,16 +45,17 @@ export class GenerationCollector {
   }
 
   /**
-   * Records that a member has the same state and roster, so it rejects messages from older
-   * generations.
+   * Records that a member has the same state and member list as this node. Such a member rejects
+   * messages from this node's previous generations.
    */
   markInSync({ id }: Member): void {
     this.#syncedRosters.set(id, this.#membership.roster);
   }
 
   /**
-   * A newer generation of this node that appears in the replicated state, which means the clock was
-   * set back. It may no longer be in any member list.
+   * The highest generation number of this node in the replicated state, if it exceeds the current
+   * one. This happens when the clock is set back. That generation may no longer be in any member
+   * list.
    */
   get newerGeneration(): number | undefined {
     const { id, generation } = this.#membership.self;
@@ -67,18 +72,21 @@ export class GenerationCollector {
     const others = members.filter(({ id, status }) => id !== self.id && status !== "left");
     // An isolated node cannot know which writes other nodes have.
     if (hasPendingSeeds || others.length === 0) return false;
-    // A member that died after its state matched cannot have additional writes.
+    // A member that was in sync before it died cannot have any writes that this node is missing.
     this.#hasAllWrites = others.every(({ id }) => this.#syncedRosters.get(id) === roster);
     if (!this.#hasAllWrites) return false;
     return this.#state.forgetGenerations(self.id, self.generation - 1);
   }
 
-  /** Whether the second adoption phase is waiting for the writes of the first to replicate. */
+  /** Whether the writes that took over the keys of previous generations are still replicating. */
   get isWaiting(): boolean {
     return this.#phase === "started";
   }
 
-  /** Runs the next adoption phase once all members have seen the writes it depends on. */
+  /**
+   * Runs the next step of taking over the keys of previous generations, once all members have seen
+   * the writes that the step depends on.
+   */
   inherit(): void {
     const { collected, node, versions } = this.#state;
     const ended = endedGenerationsOf(this.#membership.self.id);

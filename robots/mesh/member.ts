@@ -13,15 +13,15 @@ import { generationName } from "../crdt/generations.ts";
 import { hash32 } from "../engine/random.ts";
 
 /**
- * Statuses in ascending precedence. Only the member itself can refute a status, by raising its
- * incarnation. `away` means that it left with persisted state, so tombstones are retained for it as
- * for a dead member.
+ * Member statuses in ascending order of precedence. Only the member itself can refute its status,
+ * by raising its incarnation number. An `away` member has left but has state on disk, so tombstones
+ * are retained until it returns.
  */
 export const MEMBER_STATUSES = ["alive", "suspect", "dead", "away", "left"] as const;
 
 /**
- * A member's state according to the failure detector. `away` and `left` are graceful departures
- * with and without persisted state.
+ * A member's state according to the failure detector. After a graceful shutdown, a member is `away`
+ * if it has state on disk and `left` otherwise.
  */
 export type MemberStatus = (typeof MEMBER_STATUSES)[number];
 
@@ -35,7 +35,9 @@ export type MemberEventKind = "joined" | "left" | "failed" | "returned";
 export interface Member {
   /** Unique node ID. */
   readonly id: string;
-  /** Increases with each process start. Derived from the node's wall clock. */
+  /**
+   * A number that increases each time the node starts. It is derived from the node's wall clock.
+   */
   readonly generation: number;
   /** SWIM incarnation number. Increases each time the member refutes a suspicion. */
   readonly incarnation: number;
@@ -43,7 +45,7 @@ export interface Member {
   readonly status: MemberStatus;
   /** Transport address, or an empty string if the transport routes by node ID. */
   readonly address: string;
-  /** ID of the member that raised the suspicion. */
+  /** ID of the member that suspects this one of having failed. */
   readonly accuser?: string;
 }
 
@@ -52,7 +54,7 @@ export function compareMembers(a: Member, b: Member): number {
   return a.generation - b.generation || a.incarnation - b.incarnation || rankOf(a) - rankOf(b);
 }
 
-/** Returns whether the member is alive or only suspected. */
+/** Returns whether the member's status is `alive` or `suspect`. */
 export function isLive({ status }: Member): boolean {
   return status === "alive" || status === "suspect";
 }

@@ -72,7 +72,7 @@ export interface MembershipEffects {
   changed(kind: MemberEventKind, member: Member): void;
   /** Called with the payload of each received ping or ack. */
   onProbePayload(member: Member, payload: Uint8Array): void;
-  /** Returns the shared mesh time in milliseconds. */
+  /** Returns the time on the mesh's shared clock, in milliseconds. */
   nowMs(): number;
   /** Returns a small payload to piggyback on an outgoing ping or ack. */
   probePayload(): Uint8Array;
@@ -86,14 +86,16 @@ const INDIRECT_PROBES = 3;
 const RUMOR_FANOUT = 3;
 /** Maximum size of the updates in one message, chosen to fit in a datagram. */
 const RUMOR_BYTES_MAX = 900;
-/** Each update is sent this many times, multiplied by log10 of the cluster size. */
+/** Multiplied by log10 of the cluster size to give the number of times each update is gossiped. */
 const RETRANSMIT_MULTIPLIER = 4;
 /** Base interval between full member list exchanges. Grows in meshes larger than `SYNC_MEMBERS`. */
-const SYNC_MS = 30_000;
+const SYNC_INTERVAL_MS = 30_000;
 const SYNC_MEMBERS = 32;
-/** Number of members notified directly of a graceful leave. */
+/** Number of members that a node notifies directly when it leaves the mesh. */
 const LEAVE_FANOUT = 6;
-/** How long to keep gossiping to a dead member, giving it a chance to refute. */
+/**
+ * How long to keep gossiping to a member that was declared dead, so that it can prove it is alive.
+ */
 const DEAD_RUMOR_MS = 30_000;
 
 /** The member list and failure detector of one node. */
@@ -203,7 +205,9 @@ export class Membership {
     this.#pendingSeeds.delete(id);
   }
 
-  /** Announces a graceful leave to a few members, which gossip it onward, and stops. */
+  /**
+   * Notifies a few members that this node is leaving, then stops. Those members inform the rest.
+   */
   leave(status: "left" | "away"): void {
     this.#self = { ...this.#self, status };
     for (const { id } of this.sample(LEAVE_FANOUT)) this.#send(id, SYNC_REPLY, 0);
@@ -264,7 +268,7 @@ export class Membership {
     if (order > 0) this.#accept(current, update);
     if (update.status === "suspect") {
       const { id, accuser = "" } = update;
-      // Gossip each independent confirmation of a suspicion.
+      // Gossip the update if an additional member has confirmed the suspicion.
       if (this.#suspicions.add(id, accuser) && order === 0) this.#broadcast(update);
     }
   }
@@ -295,8 +299,9 @@ export class Membership {
   }
 
   /**
-   * Picks a suspicion to piggyback on a ping to `id`: its own, so that it can refute, or else the
-   * one closest to expiry, so that it can reply with a newer record.
+   * Picks a suspected member's record to include in a ping to `id`. If `id` is itself suspected,
+   * its own record is sent so that it can refute the suspicion. Otherwise the suspicion closest to
+   * expiry is sent, in case `id` has a newer record.
    */
   #accusationFor(id: string): Member | undefined {
     const member = this.#members.get(id);
@@ -306,7 +311,8 @@ export class Membership {
   }
 
   /**
-   * Replies with a newer record if the sender's record of itself or of an accused member is stale.
+   * Replies with newer records if the sender has outdated information about itself or about a
+   * member that it reports as suspect or dead.
    */
   #correct(sender: Member, updates: readonly Member[]): void {
     const accused = updates.filter(({ status }) => status === "suspect" || status === "dead");
@@ -322,15 +328,16 @@ export class Membership {
     this.#schedule(this.#options.probeIntervalMs, () => this.#probe());
     const target = this.#nextTarget();
     if (target !== undefined) this.#probes.probe(target);
-    // Contact dead members and pending seeds, or a partitioned mesh would never reconnect.
+    // Keep contacting dead members and unresponsive seeds so that the mesh reconnects after a
+    // partition.
     const unreachable = [...this.#pendingSeeds, ...this.#deadSinceMs.keys()];
     if (unreachable.length > 0)
       this.#send(unreachable[randomBelow(this.#random, unreachable.length)]!, SYNC, 0);
   }
 
   /**
-   * Picks the next probe target. Members rotate in lockstep using mesh time, so every member is
-   * probed once per interval.
+   * Picks the next member to probe. All members rotate through the list in lockstep, using the
+   * shared clock, so every member is probed once per interval.
    */
   #nextTarget(): string | undefined {
     const ids = [this.#self, ...this.#liveMembers()].map(({ id }) => id).sort();
@@ -385,7 +392,7 @@ export class Membership {
 
   #syncMs(): number {
     const scale = Math.max(1, Math.ceil(Math.log2(this.size / SYNC_MEMBERS)) + 1);
-    return SYNC_MS * scale * (0.5 + this.#random());
+    return SYNC_INTERVAL_MS * scale * (0.5 + this.#random());
   }
 
   #liveMembers(): Member[] {

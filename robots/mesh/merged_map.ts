@@ -34,7 +34,7 @@ export class MergedMap<V extends Json> {
   readonly #contributions = new Map<string, ReadonlyMap<string, Json>>();
   readonly #listeners = new Set<(change: Change<V>) => void>();
 
-  /** Internal. Applications get collections from the methods of `Mesh`. */
+  /** For internal use only. Applications create collections by calling the methods of `Mesh`. */
   constructor(store: MeshStore, name: string, merge: MergeRule<V>) {
     this.#store = store;
     this.#prefix = prefixOf(merge === "sum" ? KIND.counter : KIND.merged, name);
@@ -101,8 +101,7 @@ export class MergedMap<V extends Json> {
     const before = this.get(key);
     this.#record(storedKey, contribution as Json | undefined);
     const value = this.get(key);
-    // The merged value is unchanged when a generation only adopts an older generation's
-    // contribution.
+    // Do not emit a change if the merged value is the same, as it is after compaction.
     if (stringifyJson(value) === stringifyJson(before)) return;
     emitAll(this.#listeners, { key, value, origin });
   }
@@ -125,7 +124,7 @@ export class MergedMap<V extends Json> {
 export class MeshCounter {
   readonly #counts: MergedMap<number>;
 
-  /** Internal. Applications get collections from the methods of `Mesh`. */
+  /** For internal use only. Applications create collections by calling the methods of `Mesh`. */
   constructor(store: MeshStore, name: string) {
     this.#counts = new MergedMap(store, name, "sum");
   }

@@ -35,12 +35,14 @@ import { TimerGroup } from "./timer_group.ts";
 import type { Merge } from "./contributions.ts";
 import type { Json, Value, MeshInput } from "./values.ts";
 
-/** A node that joined less than this long ago gives way in a name conflict. */
+/**
+ * How long a node counts as newly joined. If two nodes share an ID, the newly joined one leaves.
+ */
 const NEWCOMER_MS = 5000;
 
 /**
- * Number of times a newly joined node may be superseded before it leaves. With a low limit, both
- * conflicting nodes could leave.
+ * Number of times a newly joined node may be displaced by a node with the same ID before it leaves.
+ * If this limit were too low, both nodes could leave.
  */
 const SUPERSEDED_MAX = 10;
 
@@ -78,7 +80,7 @@ export class Mesh implements AsyncDisposable {
   ]);
   /** Time of the first contact with another member. */
   #firstContactMs: number | undefined;
-  /** Whether this node had only just joined when it was first superseded. */
+  /** Whether this node had just joined when it first saw a newer generation with the same ID. */
   #isNewcomer: boolean | undefined;
   readonly #joined = Promise.withResolvers<void>();
   readonly #timers = new TimerGroup();
@@ -109,7 +111,7 @@ export class Mesh implements AsyncDisposable {
       persist: (done, rewrite) => void this.#persist(done, rewrite),
       send: (to, message, unreliable) => {
         if (this.#isPartitionedFrom(to)) return;
-        // The transport may have been closed in the meantime.
+        // Ignore send errors, because the transport may already be closed.
         this.#transport.send(to as RobotId, message, { unreliable }).catch(() => {});
       },
       changed: (kind, member) => this.#memberChanged(kind, member),
@@ -228,7 +230,7 @@ export class Mesh implements AsyncDisposable {
     };
   }
 
-  /** Returns the mesh time shared by all members, in milliseconds since the Unix epoch. */
+  /** Returns the time on the clock shared by all members, in milliseconds since the Unix epoch. */
   nowMs(): number {
     return this.#core.nowMs();
   }
@@ -298,9 +300,9 @@ export class Mesh implements AsyncDisposable {
    * @throws InvalidValueError if `merge` is invalid or `name` contains a NUL character.
    */
   map<V extends MeshInput = Value>(name: string, options?: { readonly merge?: "last" }): MeshMap<V>;
-  /** Returns the map called `name` that keeps the maximum or the sum for each key. */
+  /** Returns the map called `name`, which keeps the maximum or the sum for each key. */
   map(name: string, options: { readonly merge: "max" | "sum" }): MergedMap<number>;
-  /** Returns the map called `name` that combines values with a custom merge function. */
+  /** Returns the map called `name`, which combines values with a custom merge function. */
   map<V extends Json>(name: string, options: { readonly merge: Merge<V> }): MergedMap<V>;
   map<V extends Json>(
     name: string,
@@ -346,8 +348,8 @@ export class Mesh implements AsyncDisposable {
   }
 
   /**
-   * Resolves once all previous local writes would survive a crash of this node: they are on disk if
-   * `dir` is set, or replicated to a peer otherwise.
+   * Resolves once all previous local writes are on disk (if `dir` is set) or replicated to a peer
+   * (otherwise). See "Known limitations" in docs/mesh.md for how they can still be lost.
    *
    * @throws MeshClosedError if the mesh is closed first.
    * @throws Error with a system code such as `ENOSPC` if the journal cannot be written.

@@ -1,21 +1,22 @@
 /**
- * Mesh time, which starts from the wall clock of the first node. Joining nodes adopt it and advance
- * it with their own monotonic clocks, so wall clocks need not be synchronized.
+ * The clock shared by all members, whose reading is called mesh time. It starts from the first
+ * node's wall clock. Joining nodes adopt it and advance it with their own monotonic clocks, so wall
+ * clocks need not be synchronized.
  *
  * @module
  */
 
 /** Clock information that a node reports to its peers. */
 export interface MeshTime {
-  /** Mesh time in milliseconds since the Unix epoch. */
+  /** Time on the mesh's shared clock, in milliseconds since the Unix epoch. */
   readonly nowMs: number;
   /** Time since this mesh clock started. When two meshes merge, the older clock wins. */
   readonly ageMs: number;
-  /** Offset of the node's wall clock from mesh time; positive if it is ahead. */
+  /** Offset of the node's wall clock from the shared clock; positive if the wall clock is ahead. */
   readonly skewMs: number;
 }
 
-/** Tolerance for network delay when comparing clock ages. */
+/** Tolerance for network delay when deciding which of two clocks has been running longer. */
 const AGE_SLACK_MS = 1000;
 
 export class MeshClock {
@@ -59,7 +60,9 @@ export class MeshClock {
     return id === this.#self ? this.time.skewMs : this.#skewsMs.get(id);
   }
 
-  /** Records a peer's skew and adopts its mesh time if its clock is older. */
+  /**
+   * Records a peer's clock skew, and adopts the peer's time if its clock has been running longer.
+   */
   observe(id: string, { nowMs, ageMs, skewMs }: MeshTime): void {
     this.#skewsMs.set(id, skewMs);
     const localMs = this.#localMs();

@@ -32,9 +32,9 @@ import { JoinGoal, lastSeenOf } from "./sync_progress.ts";
 
 export interface MeshCoreOptions extends MembershipOptions {
   readonly id: string;
-  /** Must exceed all previous generations of this node; see {@linkcode newGeneration}. */
+  /** Identifies this start of the node. Must increase on restart; see {@linkcode newGeneration}. */
   readonly generation: number;
-  /** A stopped, superseded core whose state this core takes over. */
+  /** A stopped instance that this one replaces and whose state it takes over. */
   readonly previous?: MeshCore | undefined;
   /** Persists the state across restarts. If omitted, the state is kept only in memory. */
   readonly journal?: Journal;
@@ -43,7 +43,7 @@ export interface MeshCoreOptions extends MembershipOptions {
   readonly peers?: readonly string[];
   /** Number of members each write is pushed to. They forward it to others. @default 4 */
   readonly fanout?: number;
-  /** Time to batch writes before pushing them, in milliseconds. @default 5 */
+  /** How long to batch writes before pushing them, in milliseconds. @default 5 */
   readonly pushMs?: number;
   /** Anti-entropy interval while the state is changing, in milliseconds. @default 500 */
   readonly syncIntervalMs?: number;
@@ -75,13 +75,13 @@ export interface MeshEnvironment extends Environment, Attachments {
   readonly inherited?: InheritCallback;
 }
 
-/** Time after the last change at which anti-entropy drops to the idle interval. */
+/** How long the state must stay unchanged before anti-entropy slows to the idle interval. */
 const SETTLE_MS = 5000;
 
 /** Anti-entropy interval when idle. Idle rounds are still needed for tombstone collection. */
 const IDLE_SYNC_MS = 10_000;
 
-/** The protocol state of one generation of a mesh node. */
+/** The protocol state of a mesh node for one generation (process start). */
 export class MeshCore {
   readonly state: KvMap;
   readonly membership: Membership;
@@ -187,7 +187,7 @@ export class MeshCore {
     );
     this.membership.join(peers);
     if (previous !== undefined) {
-      // Reissue the previous generation's writes: peers may treat that generation as collected.
+      // Reissue the previous generation's writes, because peers may discard them as obsolete.
       this.state.takeOver(previous.state.node);
       for (const { done } of previous.#flushes) this.flush(done);
     }
@@ -196,7 +196,7 @@ export class MeshCore {
     this.#schedule(randomBelow(environment.random, syncIntervalMs), () => this.#sync());
   }
 
-  /** Returns mesh time in milliseconds since the Unix epoch. */
+  /** Returns the time on the mesh's shared clock, in milliseconds since the Unix epoch. */
   nowMs(): number {
     return this.#clock.nowMs();
   }
@@ -230,7 +230,7 @@ export class MeshCore {
     const [targetGeneration, message] = decodeGossip(body) ?? [];
     if (message === undefined || targetGeneration !== this.#robot.generation) return;
     const { from } = message;
-    // Ignore messages from a previous generation, whose writes may already have been collected.
+    // Ignore messages sent before the peer restarted: their metadata may have been pruned.
     const { generation = NaN } = this.membership.memberOf(from) ?? {};
     if (wireGenerationOf(generation) !== message.generation) return;
     this.#partners.markVerified(from);
@@ -290,7 +290,7 @@ export class MeshCore {
     this.#isStopped = true;
   }
 
-  /** Pushes pending writes, announces the leave to peers and stops. */
+  /** Pushes pending writes, notifies peers that this node is leaving, and stops. */
   close(): void {
     this.#push();
     this.membership.leave(this.#isPersistent ? "away" : "left");
@@ -367,13 +367,13 @@ export class MeshCore {
     const startedAtMs = this.#environment.nowMs();
     this.#schedule(Math.min(delayMs, this.#options.syncIntervalMs), () => {
       const remainingMs = delayMs - (this.#environment.nowMs() - startedAtMs);
-      // A state change cuts the idle interval short.
+      // Sync early if the state changed during the wait.
       if (remainingMs < 1 || this.#changedMs > startedAtMs) this.#sync();
       else this.#scheduleSync(remainingMs);
     });
   }
 
-  /** Garbage-collects tombstones and old generations that every member has seen. */
+  /** Prunes tombstones and the metadata of old generations once every member has seen them. */
   #collect(): void {
     if (this.state.isCollected && !this.#collector.isWaiting) return;
     const seenBy = new Map(

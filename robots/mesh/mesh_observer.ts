@@ -119,7 +119,7 @@ export class MeshObserver implements AsyncDisposable {
 
   #subscribe(id: string): void {
     const request = new ByteWriter().fixed(OBSERVE, 1).text(this.id).finish();
-    // The transport may have been closed in the meantime.
+    // Ignore send errors, because the transport may already be closed.
     this.#transport.send(id as RobotId, request).catch(() => {});
   }
 

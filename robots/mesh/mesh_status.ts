@@ -16,7 +16,10 @@ export interface MeshPeer {
   readonly address: string;
   /** State according to the failure detector. */
   readonly status: MemberStatus;
-  /** Offset of the peer's wall clock from mesh time in milliseconds; positive if it is ahead. */
+  /**
+   * Offset of the peer's wall clock from the mesh's shared clock in milliseconds; positive if the
+   * peer is ahead.
+   */
   readonly clockSkewMs: number;
 }
 
@@ -28,7 +31,7 @@ export interface MeshStatus {
   readonly address: string;
   /** Number of keys in the default map, excluding named collections. */
   readonly keyCount: number;
-  /** Number of other members that are alive or only suspected. */
+  /** Number of other members whose status is `alive` or `suspect`. */
   readonly alive: number;
   /** IDs of the observers subscribed to this node. */
   readonly observers: readonly string[];
@@ -53,7 +56,7 @@ export interface PeerEvent {
 export interface ProbePayloadEvent {
   /** ID of the sending member. */
   readonly id: string;
-  /** The payload. */
+  /** The data that the sender supplied through `Mesh.setProbePayload()`. */
   readonly bytes: Uint8Array;
 }
 

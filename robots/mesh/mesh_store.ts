@@ -56,12 +56,15 @@ export class MeshStore {
     this.attach(core);
   }
 
-  /** Name of the local generation, used in keys that only this generation writes. */
+  /**
+   * Name that is unique to this start of the node. It is part of keys that must have a single
+   * writer.
+   */
   get writer(): string {
     return this.#core.state.node;
   }
 
-  /** Switches to the core of a new generation, which must have the same state. */
+  /** Switches to a replacement `MeshCore`, which must have the same state as the current one. */
   attach(core: MeshCore): void {
     this.#core = core;
     this.#hasInherited = false;
@@ -131,7 +134,7 @@ export class MeshStore {
   }
 
   keysChanged(keys: readonly string[]): void {
-    // Collecting a tombstone does not emit a change.
+    // Do not emit a change when a tombstone is garbage-collected.
     const changed = keys.filter(
       (key) => this.#trackEphemeral(key) || this.#createdOrDeleted.has(key),
     );
@@ -139,19 +142,23 @@ export class MeshStore {
     for (const key of changed) this.#emit(key);
   }
 
-  /** Emits changes for a member's ephemeral keys, whose visibility follows its status. */
+  /**
+   * Emits changes for a member's ephemeral keys, which are visible only while the member is alive.
+   */
   memberChanged(id: string): void {
     for (const key of this.#ephemeral) if (nodeOf(this.writerOf(key)) === id) this.#emit(key);
   }
 
-  /** Registers a collection that stores one contribution per generation. */
+  /** Registers the rules for compacting a counter or merged map after this node restarts. */
   registerCompactor<S extends Json>(prefix: string, compactor: Compactor<S>): void {
     const isRegistered = this.#compactors.has(prefix);
     this.#compactors.set(prefix, compactor as Compactor<never>);
     if (!isRegistered && this.#hasInherited) this.#compact(prefix, compactor, false);
   }
 
-  /** Adopts the keys of this node's previous generations; see {@linkcode InheritCallback}. */
+  /**
+   * Takes over the keys that this node owned before it restarted; see {@linkcode InheritCallback}.
+   */
   inherit(isReplicated: boolean): void {
     this.#hasInherited = true;
     for (const key of this.#ephemeral) {

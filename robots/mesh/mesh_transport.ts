@@ -23,14 +23,15 @@ export interface MeshPeerInfo {
   readonly id: RobotId;
   /** The address the peer responded from. */
   readonly address: string;
-  /** Name of the peer's current generation, if the transport knows it. */
+  /** Name that identifies the peer's current process start, if the transport knows it. */
   readonly generation?: string;
 }
 
-/** A transport for a mesh. Transports that route by node ID need none of the optional members. */
+/** A transport for a mesh. Transports that route by node ID can omit all optional properties. */
 export interface MeshTransport extends Transport {
   /**
-   * Name of the local generation, which sorts after earlier ones. Used to resolve name conflicts.
+   * Name that identifies this start of the node and sorts after earlier ones. It decides which node
+   * leaves when two have the same ID.
    */
   readonly generation?: string;
   /** Address advertised to peers. */
@@ -98,7 +99,8 @@ export function tryAdvertisedAddress(address: string, use: (address: string) => 
   try {
     if (address !== "") use(address);
   } catch {
-    // Remote input must not crash this node. The peer may still be reachable at its source address.
+    // An invalid address from a peer must not crash this node. The peer may still be reachable at
+    // the address that its messages come from.
   }
 }
 

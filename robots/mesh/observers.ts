@@ -16,8 +16,8 @@ import { labelOf } from "./values.ts";
 /** A subscription expires unless it is renewed within this time. */
 export const OBSERVER_LEASE_MS = 15_000;
 
-/** Time to batch events before sending a report. */
-const REPORT_MS = 100;
+/** How long to batch events before sending them to observers. */
+const REPORT_DELAY_MS = 100;
 
 const OBSERVERS_MAX = 16;
 
@@ -30,13 +30,16 @@ const LABEL_LENGTH_MAX = 64;
 /** The interface to the member being observed. */
 export interface Observed {
   readonly self: Pick<Origin, "generation"> & { readonly id: RobotId };
-  /** Returns the mesh time. */
+  /** Returns the time on the mesh's shared clock. */
   readonly nowMs: () => number;
   readonly after: (delayMs: number, action: () => void) => void;
   readonly members: () => readonly Member[];
   /** Returns the digest of the member's state. */
   readonly digest: () => StateDigest;
-  /** Called when an observer subscribes or renews, which identifies it as a non-member. */
+  /**
+   * Called when an observer subscribes or renews its subscription, which shows that `id` is not a
+   * member.
+   */
   readonly onSubscribe: (id: string) => void;
   readonly send: (to: string, report: Uint8Array) => void;
 }
@@ -45,7 +48,7 @@ export class Observers {
   readonly #observed: Observed;
   readonly #events: EventBuffer;
   readonly #startedAtMs: number;
-  /** Lease expiry time of each observer. */
+  /** Time at which each observer's subscription expires. */
   readonly #expiresAtMs = new Map<string, number>();
   #isReporting = false;
   /** Whether the next report must include the member list. */
@@ -108,7 +111,7 @@ export class Observers {
     this.#events.add(kind, atMs, occurrence);
     if (this.#isReporting) return;
     this.#isReporting = true;
-    this.#observed.after(REPORT_MS, () => this.#report());
+    this.#observed.after(REPORT_DELAY_MS, () => this.#report());
   }
 
   #report(): void {

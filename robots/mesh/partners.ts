@@ -9,16 +9,22 @@ import type { RobotId } from "../engine/ids.ts";
 import { Roster } from "../engine/roster.ts";
 import { isLive, type Member } from "./member.ts";
 
-/** Largest mesh in which every member is a gossip partner. */
+/**
+ * Up to this mesh size, a node exchanges data with any member, even one that has never contacted
+ * it.
+ */
 const FULL_MESH_MAX = 32;
 
 export class Partners {
   readonly #members: () => readonly Member[];
   readonly #verified: Set<string>;
-  /** Rebuilt lazily, because many members may join at once. */
+  /**
+   * The cached list of gossip partners. It is rebuilt lazily, because many members may join at
+   * once.
+   */
   #roster: Roster | undefined;
 
-  /** @param self The local node ID, which is always in the roster. */
+  /** @param self The local node ID, which is always included in the partner list. */
   constructor(self: string, members: () => readonly Member[]) {
     this.#members = members;
     this.#verified = new Set([self]);
@@ -31,7 +37,7 @@ export class Partners {
     this.#roster = undefined;
   }
 
-  /** Invalidates the roster after a membership change. */
+  /** Invalidates the cached partner list after a membership change. */
   invalidate(): void {
     this.#roster = undefined;
   }

@@ -3,7 +3,7 @@
  * list. It lets peers detect divergence without an anti-entropy round.
  *
  * ```text
- * payload   mesh time, clock age, wall clock skew, state digest, roster hash, attachment
+ * payload   mesh time, clock age, wall clock skew, state digest, member list hash, attachment
  * ```
  *
  * @module

@@ -33,7 +33,7 @@ export interface ProbesOptions {
 
 export interface ProbeEffects {
   ping(to: string, seq: number): void;
-  /** Asks a helper to probe `target`. */
+  /** Asks the member `helper` to probe `target` on this node's behalf. */
   pingRequest(helper: string, target: string, seq: number): void;
   helpers(target: string): readonly { readonly id: string }[];
   /** Called when both the direct and the indirect probes of a member have timed out. */
@@ -42,7 +42,7 @@ export interface ProbeEffects {
 
 interface Probe {
   readonly onAck: () => void;
-  /** Number of helpers that have not yet responded with an ack or nack. */
+  /** Number of members that were asked to probe indirectly and have not responded yet. */
   helpers: number;
 }
 
@@ -78,7 +78,8 @@ export class Probes {
       const probe = this.#pending.get(seq);
       if (probe === undefined) return;
       this.#pending.delete(seq);
-      // Missing nacks from helpers suggest that the local connection is at fault.
+      // If the members asked to probe indirectly did not respond either, the fault is probably
+      // local.
       health.worsen(Math.max(1, probe.helpers));
       this.#effects.failed(id);
     });
@@ -100,7 +101,7 @@ export class Probes {
     probe?.onAck();
   }
 
-  /** Records that a helper could not reach the target either. */
+  /** Records that an indirect probe also failed to reach the target. */
   onNack(seq: number): void {
     const probe = this.#pending.get(seq);
     if (probe !== undefined) probe.helpers -= 1;

@@ -13,7 +13,9 @@ import { decodeEvent, encodeEvent, type HearsayEvent } from "../runtime/events.t
 import { type Member, readMember, writeMember } from "./member.ts";
 
 export interface Report {
-  /** Mesh time at which the report was sent. Event times use the same clock. */
+  /**
+   * Time at which the report was sent, on the mesh's shared clock. Event times use the same clock.
+   */
   readonly nowMs: number;
   readonly members: readonly Member[];
   readonly events: readonly HearsayEvent[];

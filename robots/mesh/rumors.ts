@@ -25,8 +25,8 @@ export class Rumors {
   }
 
   /**
-   * Returns as many encoded updates as fit in `bytesMax`. Each is dropped after `transmitsMax`
-   * sends.
+   * Returns as many encoded updates as fit in `bytesMax`. An update is removed from the queue after
+   * it has been sent `transmitsMax` times.
    */
   take(bytesMax: number, transmitsMax: number): Uint8Array[] {
     let remaining = bytesMax;

@@ -47,7 +47,7 @@ export class Suspicions {
     this.#expired = expired;
   }
 
-  /** The member whose suspicion expires next. */
+  /** ID of the suspected member whose timeout expires first. */
   get next(): string | undefined {
     const [first] = [...this.#suspicions].sort(([, a], [, b]) => a.endMs - b.endMs);
     return first?.[0];
@@ -67,7 +67,8 @@ export class Suspicions {
     };
     suspicion.accusers.add(accuser);
     this.#suspicions.set(id, suspicion);
-    // Exclude the accuser. After a mass failure there may be no members left to confirm.
+    // The member that raised the suspicion cannot also confirm it. After a mass failure, there may
+    // be no other member left to do so.
     const confirmers = Math.min(CONFIRMATIONS, this.#aliveCount() - 1);
     const changed = confirmers === this.#confirmers ? [suspicion] : this.#suspicions.values();
     this.#confirmers = confirmers;

@@ -10,22 +10,23 @@ import { exceedsVersions, type VersionVector } from "../crdt/version_vector.ts";
 export function lastSeenOf({ node, seenBy }: KvMap): number {
   let last = 0;
   for (const [name, versions] of seenBy) {
-    // Require an explicit entry: a peer that considers this generation ended may lack its writes.
+    // Use only this generation's own version vector entry. A peer may have marked the generation as
+    // ended without having received its writes.
     if (name !== node) last = Math.max(last, versions.get(node) ?? 0);
   }
   return last;
 }
 
 /**
- * Tracks the initial sync, which is complete once this node reaches the first version vector a peer
- * reported. Waiting for equal states might never finish under continuous writes.
+ * Tracks the initial sync, which is complete once this node has all writes in the first version
+ * vector that a peer reported. Waiting for equal states might never finish under continuous writes.
  */
 export class JoinGoal {
   #goal: VersionVector | undefined;
   #isReached = false;
 
   /**
-   * Returns true the first time the goal is reached.
+   * Returns true once, when the initial sync completes.
    *
    * @param name Generation name of the peer whose message was just processed.
    */

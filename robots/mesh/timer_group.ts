@@ -1,6 +1,6 @@
 /**
  * A group of timers that can be canceled together, so that none keeps the process alive after
- * close.
+ * shutdown.
  *
  * @module
  */

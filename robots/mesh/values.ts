@@ -36,7 +36,7 @@ export type MeshInput = Value | object;
 /** Maximum value size (100 KiB). A value must fit in one message. */
 export const VALUE_BYTES_MAX = 100 * 1024;
 
-/** Maximum key length. Any such key fits in one message together with the largest value. */
+/** Maximum key length, chosen so that the longest key and the largest value fit in one message. */
 const KEY_LENGTH_MAX = 8000;
 
 const JSON_TYPES = new Set(["string", "boolean", "bigint"]);
@@ -70,7 +70,10 @@ export function encodeValue(value: MeshInput, ephemeral = false): KvValue {
   return bytes;
 }
 
-/** Returns the UTF-8 length of `text`, or a lower bound if it cannot exceed the size limit. */
+/**
+ * Returns the UTF-8 length of `text`. For strings too short to exceed the size limit, returns the
+ * cheaper UTF-16 length instead.
+ */
 function lengthOf(text: string): number {
   // A UTF-16 code unit encodes to at most three bytes.
   return text.length <= VALUE_BYTES_MAX / 3 ? text.length : utf8(text).length;

@@ -31,7 +31,7 @@ export class LineReader {
   /** Buffer for the current unterminated line. */
   #partial = Buffer.alloc(0);
   #partialBytes = 0;
-  /** The current line is too long: skip to its end. */
+  /** Whether the rest of the current line is being skipped because the line is too long. */
   #isSkipping = false;
 
   /**

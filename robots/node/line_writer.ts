@@ -6,7 +6,10 @@
  */
 import type { Writable } from "node:stream";
 
-/** Backpressure threshold: larger than a typical write, but negligible in memory. */
+/**
+ * Number of buffered characters that triggers backpressure. It is larger than a typical write but
+ * uses little memory.
+ */
 const PRESSURE_CHARS = 2 ** 20;
 
 /**

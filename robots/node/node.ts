@@ -18,7 +18,10 @@ export interface Content extends Fields {
   readonly type: string;
 }
 
-/** A handler's return value: the response, or nothing to respond later or not at all. */
+/**
+ * A handler's return value, which is sent as the response. A handler that responds later, or not at
+ * all, returns nothing.
+ */
 export type HandlerResult = Content | void | Promise<Content | void>;
 
 /** A request handler, registered with {@linkcode Node.on}. */

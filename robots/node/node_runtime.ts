@@ -66,7 +66,10 @@ interface Request extends Message<object> {
 
 const UNINITIALIZED: Identity = { id: "", ids: [], peers: [] };
 
-/** Runs one generation of a node program and dispatches incoming messages to its handlers. */
+/**
+ * Runs a node program from startup until it stops, and dispatches incoming messages to its
+ * handlers.
+ */
 export class NodeRuntime implements Node {
   /** Storage that survives restarts. */
   readonly disk: Disk;
@@ -162,7 +165,7 @@ export class NodeRuntime implements Node {
   ): Promise<Body<B>> {
     const { id, response } = this.#requests.open(`${content.type} to ${to}`, timeoutMs);
     this.#post(to, { ...content, msg_id: id });
-    // The response type is the caller's assertion and is not validated.
+    // The caller specifies the response type, which is not validated at runtime.
     return response as Promise<Body<B>>;
   }
 

@@ -92,7 +92,7 @@ function rawValues(args: readonly string[], options: Options): Map<string, strin
     // The launcher may have forwarded the `--` separator.
     args: args[0] === "--" ? args.slice(1) : [...args],
     options: Object.fromEntries(names.map((name) => [name, { type: "string" as const }])),
-    // Report errors ourselves, so that they share one format.
+    // Disable the built-in validation so that all errors use our own format.
     strict: false,
     tokens: true,
   });

@@ -18,7 +18,7 @@ const FIRST_ID_MAX = 1_000_000;
 export interface PendingRequest {
   /** The value to send as `msg_id`. */
   readonly id: number;
-  /** Rejects with an {@linkcode RpcError}. */
+  /** Resolves with the response, or rejects with an {@linkcode RpcError}. */
   readonly response: Promise<Body>;
 }
 

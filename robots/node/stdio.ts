@@ -16,16 +16,16 @@ import { OptionsError } from "./options_error.ts";
 import { parseMessage } from "./parse_message.ts";
 
 /** Grace period after stdin closes. Matches the request timeout of Maelstrom's clients. */
-const FINISH_MS_MAX = 5000;
+const SHUTDOWN_TIMEOUT_MS = 5000;
 
 /** Timeout for flushing stdout and stderr on exit. */
-const FLUSH_MS_MAX = 1000;
+const FLUSH_TIMEOUT_MS = 1000;
 
 /** Maximum buffered stderr output. Further log lines are dropped. */
 const LOG_BYTES_MAX = 2 ** 24;
 
 /** Maximum `setTimeout` delay, about 24 days. Larger values fire immediately. */
-const TIMEOUT_MS_MAX = 2 ** 31 - 1;
+const TIMER_DELAY_MS_MAX = 2 ** 31 - 1;
 
 /** Maximum line size, large enough for a full state transfer in one message. */
 const LINE_BYTES_MAX = 64 * 2 ** 20;
@@ -95,7 +95,7 @@ export async function runOnStdio(
   for (const event of CRASH_EVENTS) process.on(event, crash);
   let graceTimer: NodeJS.Timeout | undefined;
   read(stdin, node, log, () => {
-    graceTimer = setTimeout(end, FINISH_MS_MAX);
+    graceTimer = setTimeout(end, SHUTDOWN_TIMEOUT_MS);
     void node.settled().then(end);
   });
 
@@ -145,14 +145,14 @@ function read(
 
 /** Starts an unreferenced timer, so that only stdin keeps the process alive. */
 function after(delayMs: number, action: () => void): () => void {
-  const timer = setTimeout(action, Math.min(delayMs, TIMEOUT_MS_MAX)).unref();
+  const timer = setTimeout(action, Math.min(delayMs, TIMER_DELAY_MS_MAX)).unref();
   return () => clearTimeout(timer);
 }
 
-/** Resolves when the stream is flushed, or after {@linkcode FLUSH_MS_MAX}. */
+/** Resolves when the stream is flushed, or after {@linkcode FLUSH_TIMEOUT_MS}. */
 function flushStream(stream: Writable): Promise<void> {
   return new Promise((resolve) => {
-    const timer = setTimeout(resolve, FLUSH_MS_MAX);
+    const timer = setTimeout(resolve, FLUSH_TIMEOUT_MS);
     stream.write("", () => {
       clearTimeout(timer);
       resolve();

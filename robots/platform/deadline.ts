@@ -6,8 +6,8 @@
  */
 
 /** An operation timed out. It was not canceled and may still complete. */
-export class DeadlineExceeded extends Error {
-  override readonly name = "DeadlineExceeded";
+export class DeadlineExceededError extends Error {
+  override readonly name = "DeadlineExceededError";
 
   constructor(operation: string, limitMs: number) {
     super(`${operation} took longer than ${limitMs} ms`);
@@ -17,11 +17,11 @@ export class DeadlineExceeded extends Error {
 /**
  * Settles with the result of `work`.
  *
- * @throws DeadlineExceeded if `work` does not settle within `limitMs`.
+ * @throws DeadlineExceededError if `work` does not settle within `limitMs`.
  */
 export function withDeadline<T>(work: Promise<T>, limitMs: number, operation: string): Promise<T> {
   return new Promise((resolve, reject) => {
-    const timer = setTimeout(() => reject(new DeadlineExceeded(operation, limitMs)), limitMs);
+    const timer = setTimeout(() => reject(new DeadlineExceededError(operation, limitMs)), limitMs);
     work.then(resolve, reject).finally(() => clearTimeout(timer));
   });
 }

@@ -1,5 +1,6 @@
 /**
- * Locations of the package and its cache, in a clone and when installed.
+ * Locates the package root and cache directory, both in a source checkout and in an installed
+ * package.
  *
  * @module
  */

@@ -11,11 +11,11 @@ import type { RobotFaults } from "./injected_faults.ts";
 export interface ActivePlan {
   readonly version: string | undefined;
   readonly plan: FaultPlan;
-  /** `undefined` if the plan has no process or store rules. */
+  /** The fault injector, or `undefined` if the plan has no rules for process or store faults. */
   readonly faults: RobotFaults | undefined;
 }
 
-/** Prepares a plan; loads the injector only if the plan needs it. */
+/** Prepares a fault plan for use, loading the fault injector only if the plan needs it. */
 export async function activatePlan(
   version: string | undefined,
   plan: FaultPlan = NO_FAULTS,
@@ -24,8 +24,8 @@ export async function activatePlan(
   if (!plan.rules.some((rule) => isProcessRule(rule) || isStoreRule(rule))) {
     return { version, plan, faults: undefined };
   }
-  // Load lazily to speed up startup: a hundred robots may start together, and few plans have such
-  // rules.
+  // Load the injector lazily to speed up startup: a hundred robots may start together, and few
+  // plans need it.
   const { RobotFaults } = await import("./injected_faults.ts");
   const faults = new RobotFaults({
     plan,

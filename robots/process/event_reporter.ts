@@ -19,7 +19,9 @@ export interface InstanceContext {
   readonly robot: RobotId;
   readonly generation: number;
   readonly run: RunDescription;
-  /** The robots that were assigned a share. A robot that joined later is not among them. */
+  /**
+   * The robots that were assigned a share of the secret. Robots that joined later are not included.
+   */
   readonly slots: readonly RobotId[];
   readonly reporter: EventReporter;
   readonly logger: Logger;
@@ -48,8 +50,8 @@ export class EventReporter extends EventBuffer {
   }
 
   record(kind: EventKind, occurrence?: Occurrence): void {
-    // Report merges individually. Their number is bounded, since they stop once the robot has every
-    // word.
+    // Report each merge as a separate event. This cannot flood the stream, because merges stop once
+    // the robot has the whole secret.
     const alone = kind === "merged" || occurrence?.alone === true;
     super.add(kind, monotonicNowMs(), { ...occurrence, alone });
   }

@@ -19,8 +19,8 @@ export interface ChildSettings {
   readonly robot: RobotId;
   readonly generation: number;
   /**
-   * Whether the robot was assigned a share. If Redis has lost the share, the robot waits until it
-   * is restored.
+   * Whether the robot was assigned a share of the secret. If Redis has lost the share, the robot
+   * waits until it is restored.
    */
   readonly hasShare: boolean;
   readonly host: string;
@@ -36,7 +36,7 @@ export type ChildCommand = { readonly command: "tick" } | { readonly command: "s
 export const EXIT_STOPPED = 0;
 /** The robot received SIGTERM, which hosts never send (128 + 15, by shell convention). */
 export const EXIT_TERMINATED = 143;
-/** A newer generation of the robot has started elsewhere (sysexits.h: EX_TEMPFAIL). */
+/** A newer instance of the robot has started in another process (sysexits.h: EX_TEMPFAIL). */
 export const EXIT_SUPERSEDED = 75;
 /** An invariant was violated (sysexits.h: EX_SOFTWARE). */
 export const EXIT_PANIC = 70;

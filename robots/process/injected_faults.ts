@@ -1,7 +1,7 @@
 /**
- * Injects process and store faults from inside a robot process: clock skew, tick faults, failed
- * claims and writes, and crashes at specific points. The nemesis injects external faults (SIGKILL,
- * SIGSTOP). This module is loaded only for plans that need it.
+ * Injects faults from inside a robot process: clock skew, tick faults, failures to claim the winner
+ * key or write the result, and crashes at specific points. External faults (SIGKILL, SIGSTOP) are
+ * injected by the coordinator. This module is loaded only for plans that need it.
  *
  * @module
  */
@@ -19,7 +19,8 @@ import type { RunKeys } from "../redis/keys.ts";
 import type { PublishingFaults } from "./publish_result.ts";
 
 /**
- * Sequence numbers reserved for the ticks and attempts of each generation, far more than one uses.
+ * Size of the range of sequence numbers reserved for each start of a robot. Each fault decision
+ * uses one number, and a process never comes close to the limit.
  */
 const SEQUENCES_PER_GENERATION = 1 << 20;
 
@@ -31,7 +32,7 @@ const LATE_TICKS_MAX = 1000;
 
 export interface RobotFaultsOptions {
   readonly plan: FaultPlan;
-  /** Plan version. Injected crashes are counted per version. */
+  /** Version of the fault plan. Injected crashes are counted separately for each version. */
   readonly version: string | undefined;
   /** The run's seed, so that all robots make the same random choices. */
   readonly seed: string;
@@ -193,7 +194,7 @@ export class RobotFaults implements PublishingFaults {
     return monotonicNowMs() - this.#options.startedAtMs;
   }
 
-  /** Returns a sequence number that is unique among this robot's ticks and attempts. */
+  /** Returns a unique sequence number for this robot's next fault decision. */
   #next(): number {
     this.#sequence += 1;
     return this.#sequence;

@@ -15,7 +15,9 @@ import { sha256, writeAtomically } from "../storage/write_atomically.ts";
 
 const RETRY_MS = 200;
 
-/** Attempts per step, enough to survive a one-minute Redis outage. */
+/**
+ * Maximum number of attempts for each publishing step, enough to survive a one-minute Redis outage.
+ */
 const ATTEMPTS_MAX = 300;
 
 /** Faults to inject while the result is published. */
@@ -23,7 +25,7 @@ export interface PublishingFaults {
   /** @throws Error during an injected store outage. */
   checkReachable(): void;
   /**
-   * Calls `send` to make the claim. May kill this process before the response is handled.
+   * Calls `send` to claim the winner key. May kill this process before the response is handled.
    *
    * @throws Error if the store is unavailable or the response is dropped.
    */
@@ -45,8 +47,8 @@ export interface ResultPublisherOptions extends InstanceContext {
   /** Called if the result does not match the secret's digest. The instance must exit. */
   readonly onDigestMismatch: (reason: string) => void;
   /**
-   * Called if the robot won but cannot write the result. A new instance, possibly on another host,
-   * must finish.
+   * Called if the robot won but cannot write the result. The robot must then be restarted, possibly
+   * on another host, to finish publishing.
    */
   readonly onFailure: (reason: string) => void;
   /** Returns the currently active faults. @default none */
@@ -72,9 +74,9 @@ export class ResultPublisher {
     this.#work ??= this.#publish();
   }
 
-  /** Repeats a successful claim and a published result after Redis has lost its data. */
+  /** Claims the winner key and announces the result again after Redis has lost its data. */
   async reassert(): Promise<void> {
-    // If another robot has claimed the key meanwhile, it is the only winner.
+    // If another robot has claimed the winner key in the meantime, that robot is the only winner.
     if (this.#claim === undefined || !this.#steps.holds) return;
     this.#steps.claimed(await this.#sendClaim(this.#claim));
     if (this.#steps.step === "announce") await this.#announce();
@@ -102,7 +104,8 @@ export class ResultPublisher {
     this.#steps.claimed(outcome);
     if (this.#steps.step !== "write") return;
     this.#claim = claim;
-    // Report again after a restart, since the previous instance may have crashed before reporting.
+    // Report the win even when resuming after a restart, since the previous process may have
+    // crashed before reporting it.
     reporter.record("winner", { alone: true, fields: { reason: claim.digest } });
     logger.info({ event: "winner", outcome, digest: claim.digest });
     if (!(await this.#write(secret, claim.digest))) return;
@@ -117,7 +120,10 @@ export class ResultPublisher {
     return faults?.()?.claim(send) ?? send();
   }
 
-  /** Writes the result unless the claim was lost meanwhile. Returns whether it was written. */
+  /**
+   * Writes the result unless the robot has lost the winner key in the meantime. Returns whether the
+   * result was written.
+   */
   async #write(secret: Uint8Array, digest: string): Promise<boolean> {
     const { store, run, robot, dir, out, onFailure, reporter, logger } = this.#options;
     const own = join(resultDirectory(dir, store.run, run.config.directory), "secret.txt");
@@ -137,7 +143,7 @@ export class ResultPublisher {
       if (!written) break;
     }
     this.#steps.wrote();
-    // Redis lost the claim during the write, and another robot holds it now.
+    // Redis lost the winner key during the write, and another robot has since claimed it.
     if (this.#steps.step !== "announce") return false;
     this.#written = { path, bytes: secret.length, sha256: digest };
     reporter.record("written", { alone: true, fields: { file: this.#written } });
@@ -147,7 +153,7 @@ export class ResultPublisher {
 
   async #announce(): Promise<void> {
     const { store, robot, faults } = this.#options;
-    // The robot may have lost its claim since writing the file.
+    // The robot may have lost the winner key since writing the file.
     if (this.#written === undefined || this.#steps.step !== "announce") return;
     faults?.()?.checkReachable();
     const { path, bytes, sha256: digest } = this.#written;

@@ -1,6 +1,7 @@
 /**
- * One generation of a robot. It reads its share, gossips until the run ends, and publishes the
- * result once it has the whole secret. Used by both hosted and standalone robots.
+ * A robot from process start to exit (one generation). It reads its share of the secret, gossips
+ * until the run ends, and publishes the result once it has the whole secret. Both hosted and
+ * standalone robots use this module.
  *
  * @module
  */
@@ -35,7 +36,7 @@ const POLL_MS = 250;
 
 const REPORT_MS = 200;
 
-/** Attempts to delete a poison message from the inbox, about 10 s in total. */
+/** Maximum number of attempts to delete a poison message from the inbox (about 10 s in total). */
 const DISCARD_ATTEMPTS_MAX = 50;
 const DISCARD_RETRY_MS = 200;
 
@@ -54,7 +55,12 @@ export interface RobotInstanceOptions {
   readonly store: RunStore;
   readonly robot: RobotId;
   readonly generation: number;
-  /** Whether loading fails if the robot's share is missing from Redis. @default false */
+  /**
+   * Whether the robot was assigned a share of the secret. If so, loading fails when the share is
+   * missing from Redis.
+   *
+   * @default false
+   */
   readonly hasShare?: boolean;
   readonly host: string;
   /** Results directory. The winner writes `<dir>/<run>/secret.txt`. */
@@ -81,7 +87,7 @@ export class RobotInstance {
   #polling = false;
   #started = false;
   #tickPending = false;
-  /** Resolved to end an injected start delay. */
+  /** Resolving this promise ends a startup delay injected by the fault plan. */
   readonly #wake = Promise.withResolvers<void>();
   #lastContactMs = monotonicNowMs();
 
@@ -235,8 +241,8 @@ export class RobotInstance {
   }
 
   /**
-   * Waits out an injected delay of the first start. Returns early if the plan changes or the run
-   * ends.
+   * Waits for the startup delay that the fault plan may impose on the robot's first start. Returns
+   * early if the plan changes or the run ends.
    */
   async #waitForStartDelay(): Promise<void> {
     const lateMs = (this.#options.generation === 1 && this.#activePlan.faults?.lateStartMs()) || 0;
@@ -266,7 +272,8 @@ export class RobotInstance {
       this.#robot.setPeers(new Roster(robots));
       this.#transport.setRobots(robotsInOrder(this.#context.slots, robots));
       if (hasEnded(state)) this.stop();
-      // Exit on our own: the process that held our lease may be paused and unable to stop us.
+      // A newer instance of this robot has started. Exit without waiting for the host, which may be
+      // paused and unable to stop this process.
       else if (lastGeneration > generation)
         this.#end.resolve({ kind: "superseded", by: "another process" });
       else if (store.hasLostData(epoch)) await this.#restoreAfterDataLoss();
@@ -311,8 +318,8 @@ export class RobotInstance {
   }
 
   /**
-   * Fetches the share if the robot started without it. It may have been restored since Redis lost
-   * it.
+   * Fetches the robot's share of the secret if it was missing at startup. Another process may have
+   * restored it to Redis since then.
    */
   async #fetchShare(): Promise<void> {
     if (this.#share !== undefined) return;
@@ -341,7 +348,7 @@ export class RobotInstance {
     source: MessageSource,
   ): Promise<void> {
     this.#quarantine.reportViolation(violation);
-    // Delete the message first, so that it cannot crash the next generation too.
+    // Delete the message first, so that it cannot crash the robot again after the restart.
     for (let tries = 1; tries <= DISCARD_ATTEMPTS_MAX; tries++) {
       try {
         await this.#transport.discard(source);

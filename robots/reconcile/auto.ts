@@ -26,9 +26,9 @@ import {
   type StrategyName,
 } from "./strategy.ts";
 import { CAUSAL_CONTEXT, ContextExchange } from "./context_exchange.ts";
-import { message, OWN_KINDS, refused, accepted, NO_REPLY } from "./entry_transfer.ts";
+import { message, FIRST_STRATEGY_KIND, refused, accepted, NO_REPLY } from "./entry_transfer.ts";
 
-const HANDSHAKE = OWN_KINDS;
+const HANDSHAKE = FIRST_STRATEGY_KIND;
 
 /** The digest of an empty state. */
 const EMPTY_DIGEST: EntryId = { high: 0, low: 0 };
@@ -45,7 +45,10 @@ export class AutoSession extends BaseSession {
    */
   #receivedCount = 0;
   #choice: StrategyChoice | undefined;
-  /** Both digests at the last handshake. `#tried` is cleared when either changes. */
+  /**
+   * The local and remote state digests at the last handshake. `#tried` is cleared when either
+   * changes.
+   */
   #lastDigests = { local: EMPTY_DIGEST, remote: EMPTY_DIGEST };
   readonly #tried = new Set<StrategyName>();
 
@@ -128,7 +131,10 @@ export class AutoSession extends BaseSession {
     this.#lastDigests = { local, remote };
   }
 
-  /** @returns `undefined` when the strategy is unknown or does not support this type. */
+  /**
+   * Returns the session for a strategy, or `undefined` if the strategy is unknown or does not
+   * support this data type.
+   */
   #sessionOf(name: StrategyName): SyncSession | undefined {
     const code = STRATEGY_CODES[name];
     const existing = this.#sessions.get(code);

@@ -11,7 +11,7 @@ export interface CostInputs {
   readonly remote: number;
   /** Mean encoded size of an entry. */
   readonly entryBytes: number;
-  /** Estimated number of entries that only one state has. */
+  /** Estimated number of entries that are present on only one of the two replicas. */
   readonly expected: number;
   /** Number of origins in the version vector, or `undefined` for unversioned types. */
   readonly origins: number | undefined;
@@ -39,21 +39,27 @@ const MESSAGES = { full_state: 1, digest: 3, delta: 2, riblt: 3, range_based: 8 
 const RIBLT_DIFFERENCES_MAX = 1_000_000;
 
 /**
- * Fallbacks for when the cheapest strategy makes no progress. They compare IDs and therefore find
- * every difference. So do full_state and digest, but those are too expensive if the cause was only
- * message loss.
+ * Strategies to fall back on when the cheapest one makes no progress. They compare entry IDs and
+ * therefore find every difference. full_state and digest would too, but they are too expensive when
+ * the stall may be due to message loss alone.
  */
-const BY_IDS: readonly StrategyName[] = ["riblt", "range_based"];
+const FALLBACK_STRATEGIES: readonly StrategyName[] = ["riblt", "range_based"];
 
 /** Typical size of a version vector entry: a short name and a varint. */
 const ORIGIN_BYTES = 8;
-/** RIBLT cost: an opening message with a sketch, then symbols and half an ID per difference. */
+/**
+ * Estimated cost of RIBLT: a fixed-size opening message, plus the coded symbols and the 4-byte
+ * request needed for each differing entry.
+ */
 const RIBLT_OPENING_BYTES = 110;
-const RIBLT_BYTES_EACH = 20;
-/** Range fingerprint bytes per difference, as measured in docs/reconciliation.md. */
-const RANGE_BYTES_EACH = 300;
-/** Size of a truncated ID. */
-const DIGEST_BYTES_EACH = 5;
+const RIBLT_BYTES_PER_DIFFERENCE = 20;
+/**
+ * Bytes that the range_based strategy sends per differing entry, as measured in
+ * docs/reconciliation.md.
+ */
+const RANGE_BYTES_PER_DIFFERENCE = 300;
+/** Bytes that the digest strategy sends per entry, which is the size of a truncated entry ID. */
+const DIGEST_BYTES_PER_ENTRY = 5;
 
 type Cost = [strategy: keyof typeof MESSAGES, bytes: number, what: string];
 
@@ -82,18 +88,20 @@ export function chooseStrategy(
   const larger = Math.max(local, remote);
   const costs: Cost[] = [
     ["full_state", Math.max(0, all - expected) * (entryBytes + 1), `all ${all} entries`],
-    ["digest", larger * DIGEST_BYTES_EACH, `${larger} ids`],
+    ["digest", larger * DIGEST_BYTES_PER_ENTRY, `${larger} ids`],
   ];
   if (origins !== undefined) {
     costs.push(["delta", 2 * origins * ORIGIN_BYTES, `the versions of ${origins} origins`]);
   }
   if (larger <= RIBLT_ENTRIES_MAX && expected <= RIBLT_DIFFERENCES_MAX) {
-    const bytes = RIBLT_OPENING_BYTES + expected * RIBLT_BYTES_EACH;
+    const bytes = RIBLT_OPENING_BYTES + expected * RIBLT_BYTES_PER_DIFFERENCE;
     costs.push(["riblt", bytes, `symbols for about ${expected} differences`]);
   }
-  costs.push(["range_based", expected * RANGE_BYTES_EACH, `ranges of ${larger} ids`]);
+  costs.push(["range_based", expected * RANGE_BYTES_PER_DIFFERENCE, `ranges of ${larger} ids`]);
   const lowest = cheapest(costs);
-  const others = costs.filter(([name]) => BY_IDS.includes(name) && !excluded.has(name));
+  const others = costs.filter(
+    ([name]) => FALLBACK_STRATEGIES.includes(name) && !excluded.has(name),
+  );
   const best = excluded.has(lowest[0]) && others.length > 0 ? cheapest(others) : lowest;
   const [strategy, , description] = best;
   const bytes = Math.round(bytesOf(best));

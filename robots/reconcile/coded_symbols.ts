@@ -22,7 +22,7 @@ export const SYMBOL_BYTES = 8 + CHECKSUM_BYTES;
  */
 export const SYMBOLS_MAX = 2 ** 21;
 
-/** Sentinel walk position for empty slots and for walks past the last possible symbol. */
+/** Sentinel symbol index, used when a slot is empty or its entry ID maps to no further symbols. */
 const PAST_END = 0xffff_ffff;
 
 export interface SymbolColumns {
@@ -35,9 +35,12 @@ export interface SymbolColumns {
 export class CodedSymbols implements SlotWatcher {
   readonly #index: EntryIndex;
   #symbols = emptySymbols(0);
-  /** Number of symbols computed so far. The columns may have spare capacity. */
+  /** Number of symbols computed so far. The underlying arrays may be longer. */
   #end = 0;
-  /** Per slot: the next symbol index at or above `#end`, and the walk state at that index. */
+  /**
+   * For each entry slot, the next uncomputed symbol that its ID maps to (`#next`) and the state of
+   * the pseudorandom generator at that symbol (`#walk`).
+   */
   #next = new Uint32Array(0);
   #walk = new Int32Array(0);
 
@@ -52,9 +55,10 @@ export class CodedSymbols implements SlotWatcher {
   }
 
   /**
-   * Returns at least the first `to` symbols as a read-only view that any change invalidates.
+   * Returns at least the first `to` symbols. The result is a read-only view that is valid until the
+   * state changes.
    *
-   * @param to At most {@linkcode SYMBOLS_MAX}.
+   * @param to Number of symbols, at most {@linkcode SYMBOLS_MAX}.
    */
   below(to: number): SymbolColumns {
     if (to > this.#end) this.#extend(to);
@@ -76,7 +80,7 @@ export class CodedSymbols implements SlotWatcher {
 
   emptied(slot: number): void {
     if (this.#end === 0) return;
-    // XORing the ID in a second time removes it.
+    // XOR is its own inverse, so applying the ID again removes it from the symbols.
     this.#toggle(slot);
     this.#next[slot] = PAST_END;
   }
@@ -88,7 +92,8 @@ export class CodedSymbols implements SlotWatcher {
   }
 
   #extend(to: number): void {
-    // Grow by at least an eighth, because every extension scans all slots.
+    // Increase the symbol count by at least an eighth, because every increase requires a scan of
+    // all entries.
     const end = Math.min(SYMBOLS_MAX, Math.max(to, Math.ceil(this.#end * 1.125)));
     this.#symbols = growSymbols(this.#symbols, this.#end, end);
     const slots = this.#index.slotsEnd;
@@ -103,7 +108,10 @@ export class CodedSymbols implements SlotWatcher {
     this.#advance(0, slots);
   }
 
-  /** Advances the walks of the given slots to `#end`, XORing each ID into the symbols it visits. */
+  /**
+   * XORs the entry ID in each of the given slots into the remaining symbols below `#end` that it
+   * maps to.
+   */
   #advance(fromSlot: number, toSlot: number): void {
     const { high, low, check } = this.#symbols;
     const { high: highs, low: lows } = this.#index;
@@ -150,7 +158,7 @@ export function emptySymbols(length: number): SymbolColumns {
   };
 }
 
-/** Returns columns with capacity for `length` symbols, preserving the first `kept` symbols. */
+/** Returns arrays with capacity for `length` symbols, preserving the first `kept` symbols. */
 export function growSymbols(symbols: SymbolColumns, kept: number, length: number): SymbolColumns {
   if (length <= symbols.high.length) return symbols;
   const enlarged = emptySymbols(length);

@@ -22,9 +22,9 @@ import { type EntryId, entryId } from "../crdt/entry_id.ts";
 import type { Reconcilable } from "./reconcilable.ts";
 import { equalDigests, readDigest, type StateDigest, writeDigest } from "./state_digest.ts";
 import { type ReceiveResult, type Limits, STRATEGY_CODES } from "./strategy.ts";
-import { message, OWN_KINDS, refused, accepted, NO_REPLY } from "./entry_transfer.ts";
+import { message, FIRST_STRATEGY_KIND, refused, accepted, NO_REPLY } from "./entry_transfer.ts";
 
-export const CAUSAL_CONTEXT = OWN_KINDS + 1;
+export const CAUSAL_CONTEXT = FIRST_STRATEGY_KIND + 1;
 
 const QUERY = 0;
 const RESPONSE = 1;
@@ -100,7 +100,8 @@ export class ContextExchange {
   }
 
   /**
-   * Returns the state digest, excluding entries that are obsolete under the peer context `remote`.
+   * Returns the state digest, excluding entries that the peer's causal context `remote` marks as
+   * obsolete.
    */
   #digestFor(context: CausalContext, remote: Uint8Array | undefined): StateDigest {
     const { entries, index } = this.#state;

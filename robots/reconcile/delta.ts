@@ -74,7 +74,7 @@ import {
   HEADER_BYTES,
   resultOf,
   message,
-  OWN_KINDS,
+  FIRST_STRATEGY_KIND,
   readEntries,
   refused,
   accepted,
@@ -82,22 +82,23 @@ import {
 import { QueryTracker } from "./query_tracker.ts";
 
 const CODE = STRATEGY_CODES.delta;
-const OPEN = OWN_KINDS;
-const QUERY = OWN_KINDS + 1;
-const PART = OWN_KINDS + 2;
-const LAST = OWN_KINDS + 3;
-const COMPLETE = OWN_KINDS + 4;
+const OPEN = FIRST_STRATEGY_KIND;
+const QUERY = FIRST_STRATEGY_KIND + 1;
+const PART = FIRST_STRATEGY_KIND + 2;
+const LAST = FIRST_STRATEGY_KIND + 3;
+const COMPLETE = FIRST_STRATEGY_KIND + 4;
 
 /**
- * Maximum origins per peer for which claims are stored; versions of other origins are requested
- * again. At about 100 bytes each, 256 peers use at most 100 MB, and only if entries reference that
- * many origins.
+ * Maximum number of origins for which a session remembers the versions that its peer claims to have
+ * sent. Versions of any further origins are requested again. At about 100 bytes per origin, 256
+ * peers use at most 100 MB, and only if entries reference that many origins.
  */
 const CLAIMED_ORIGINS_MAX = 4096;
 
 /**
- * Consecutive exchanges without progress after which claims expire. While entries are missing, one
- * exchange in three makes progress even at 50% message loss.
+ * Number of consecutive exchanges without progress after which the session forgets which versions
+ * the peer claims to have sent. As long as entries are missing, one exchange in three makes
+ * progress even at 50% message loss.
  */
 const STALLED_EXCHANGES_MAX = 16;
 
@@ -122,17 +123,17 @@ class DeltaSession extends BaseSession {
   /** Per origin, the version up to which the peer claims to have sent everything it stores. */
   readonly #claimed = new Map<string, number>();
   readonly #queries = new QueryTracker();
-  /** The vector sent in the last query, if that query covered all origins. */
+  /** The version vector sent in the last query, if that query covered all origins. */
   #queriedVector: VersionVector | undefined;
   /**
-   * Pagination cursors: the origins after which the next exchange starts and the last query
-   * started.
+   * Cursors into the sorted origin names, used when a version vector spans several messages. The
+   * next exchange starts after `#from`, and the last query started after `#queriedAfter`.
    */
   #from = "";
   #queriedAfter = "";
-  /** Whether new entries or claims have arrived since the last query. */
+  /** Whether the peer has sent new entries or accounted for more versions since the last query. */
   #madeProgress = false;
-  /** Exchanges started since the last progress. */
+  /** Number of exchanges started since the session last made progress. */
   #stalledExchanges = 0;
 
   constructor(state: Reconcilable, versions: Versions, limits: Limits) {
@@ -177,12 +178,16 @@ class DeltaSession extends BaseSession {
     return writer.finish();
   }
 
-  /** Builds a reverse query for the origins in `lacking`, for which the peer is ahead. */
-  #reverseQuery(known: DottedVersionVector, lacking: readonly string[]): Uint8Array {
-    // The names of the peer's ended generations are unknown here, so query all origins.
-    if (lacking.some(isEndedGenerations)) return this.#query(QUERY, "");
+  /**
+   * Builds a query back to the initiating peer for `staleOrigins`, the origins for which that peer
+   * has newer versions.
+   */
+  #reverseQuery(known: DottedVersionVector, staleOrigins: readonly string[]): Uint8Array {
+    // The peer's version vector does not list ended generations by name, so query all origins to
+    // get their entries.
+    if (staleOrigins.some(isEndedGenerations)) return this.#query(QUERY, "");
     const writer = message(CODE, QUERY);
-    writeNamed(writer, known, lacking, this.limits.messageBytesMax - HEADER_BYTES);
+    writeNamed(writer, known, staleOrigins, this.limits.messageBytesMax - HEADER_BYTES);
     this.#queriedAfter = "";
     this.#madeProgress = false;
     return writer.finish();
@@ -193,11 +198,12 @@ class DeltaSession extends BaseSession {
     if (!reader.end) return refused("malformed");
     const { burstMessagesMax } = this.limits;
     const known = this.#knownVersions();
-    const lacking = kind === OPEN ? findMissingLocally(query, known) : [];
-    const responsesMax = lacking.length > 0 ? Math.max(1, burstMessagesMax - 1) : burstMessagesMax;
+    const staleOrigins = kind === OPEN ? findMissingLocally(query, known) : [];
+    const responsesMax =
+      staleOrigins.length > 0 ? Math.max(1, burstMessagesMax - 1) : burstMessagesMax;
     const messages = this.#respond(query, responsesMax);
-    if (lacking.length > 0 && messages.length < burstMessagesMax) {
-      messages.push(this.#reverseQuery(known, lacking));
+    if (staleOrigins.length > 0 && messages.length < burstMessagesMax) {
+      messages.push(this.#reverseQuery(known, staleOrigins));
     }
     return accepted(messages);
   }
@@ -240,7 +246,11 @@ class DeltaSession extends BaseSession {
     return accepted([this.#query(QUERY, next)], result.items);
   }
 
-  /** @param queryId ID of the query, if this message is its complete response. */
+  /**
+   * Merges one message of the peer's response.
+   *
+   * @param queryId ID of the query, if this message is the entire response to it.
+   */
   #receivePart(reader: ByteReader, nowMs: number, queryId?: number): ReceiveResult {
     const claims = readClaims(reader);
     const entries = readEntries(reader);
@@ -257,12 +267,16 @@ class DeltaSession extends BaseSession {
     return result;
   }
 
-  /** Stores the claims that are contiguous with the versions already known. */
+  /**
+   * Records the version ranges that the peer claims to have sent, ignoring any range that would
+   * leave a gap.
+   */
   #acceptClaims(claims: readonly VersionClaim[]): void {
     const seen = this.#versions.seen();
     for (const { origin, from, to: claimed } of claims) {
-      // Any prefix of a valid claim is valid. No entry references the pseudo-origin for ended
-      // generations, so claims about it take effect only in a complete response.
+      // Accept the claimed range only up to the highest version known to exist; shortening a range
+      // is always safe. No entry references the marker for ended generations, so a range for that
+      // marker takes effect only in a complete response.
       const to = Math.min(claimed, this.#versions.highestReferenced(origin));
       const previous = versionOf(this.#claimed, origin);
       const version = Math.max(versionOf(seen, origin), previous);
@@ -273,7 +287,10 @@ class DeltaSession extends BaseSession {
     }
   }
 
-  /** Marks the queried and claimed versions as seen after a complete response. */
+  /**
+   * After a complete response, marks as seen both the versions listed in the query and those that
+   * the peer claims to have sent.
+   */
   #adopt(queryId: number, claims: readonly VersionClaim[]): void {
     if (this.#queriedVector === undefined || !this.#queries.complete(queryId)) return;
     const adopted = new Map(mergeVersions(this.#queriedVector, this.#versions.seen()));

@@ -27,8 +27,8 @@ export interface DeltaPart {
 }
 
 /**
- * Maximum encoded size of an origin name, including its length prefix. Three must fit in a 512-byte
- * message. Origins are node names, which are short in practice.
+ * Maximum encoded size of an origin name, including its length prefix. Three names must fit in a
+ * 512-byte message. Origins are node names, which are short in practice.
  */
 const ORIGIN_BYTES_MAX = 128;
 
@@ -53,7 +53,10 @@ export function writePart(writer: ByteWriter, { claims, entries }: DeltaPart): v
   writeEntries(writer, entries);
 }
 
-/** Reads the claims of a part, leaving `reader` at the entries. */
+/**
+ * Reads the version ranges that a response message claims to cover, leaving `reader` positioned at
+ * the message's entries.
+ */
 export function readClaims(reader: ByteReader): VersionClaim[] {
   const claims: VersionClaim[] = [];
   for (let count = reader.count(3); count > 0 && reader.ok; count--) {
@@ -69,9 +72,12 @@ export function readClaims(reader: ByteReader): VersionClaim[] {
   return claims;
 }
 
-/** Packs entries and claims into parts of limited size. */
+/**
+ * Splits a response (entries and the version ranges they cover) into parts that each fit in one
+ * message.
+ */
 export class PartPacker {
-  /** Byte budget for the claims and entries of one part. */
+  /** Number of bytes available for version ranges and entries in one response message. */
   readonly partBytesMax: number;
   readonly #partsMax: number;
   readonly #parts: { claims: VersionClaim[]; entries: Uint8Array[] }[] = [
@@ -79,7 +85,7 @@ export class PartPacker {
   ];
   #bytes = 0;
 
-  /** @param bytesMax Maximum encoded size of a part. */
+  /** @param bytesMax Maximum payload size of one response message. */
   constructor(bytesMax: number, partsMax: number) {
     this.partBytesMax = bytesMax - COUNTS_BYTES_MAX;
     this.#partsMax = partsMax;
@@ -110,7 +116,10 @@ export class PartPacker {
     this.#parts.at(-1)!.claims.push(claim);
   }
 
-  /** Starts a new part. Returns false if the part limit is reached. */
+  /**
+   * Starts the next message of the response. Returns false if the response already has the maximum
+   * number of messages.
+   */
   next(): boolean {
     if (this.#parts.length === this.#partsMax) return false;
     this.#parts.push({ claims: [], entries: [] });

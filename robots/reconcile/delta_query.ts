@@ -27,35 +27,38 @@ const NAMED = 3;
 const ALL_PENDING = 4;
 
 /**
- * Maximum runs per query. Message loss creates a few per burst. Entries in omitted runs are
- * retransmitted.
+ * Maximum number of version ranges listed in a query. Message loss adds a few ranges per burst. If
+ * a range is omitted, the peer retransmits its entries.
  */
 const RUNS_MAX = 256;
 
-/** Size of the query ID, the scope, and the origin and run counts. */
+/**
+ * Encoded size of a query's fixed fields: its ID, its scope, the number of origins and the number
+ * of version ranges.
+ */
 const OVERHEAD_BYTES = 2 + 3 + 2;
 
-/** A version vector plus the runs of versions stored beyond its gaps. */
+/** A version vector, plus the ranges of later versions that were received out of order. */
 export interface DottedVersionVector {
   /** Per origin, the version up to which no updates are needed. */
   readonly vector: VersionVector;
-  /** Stored runs above `vector`, in ascending order per origin. */
+  /** Ranges of stored versions that are newer than `vector`, in ascending order for each origin. */
   readonly beyond: ReadonlyMap<string, readonly VersionRun[]>;
 }
 
 /** A decoded query: the peer's versions for some or all origins. */
 export interface DeltaQuery extends DottedVersionVector {
-  /** Query ID, echoed in a complete response. */
+  /** Query ID, which the responder echoes if its entire response fits in one message. */
   readonly queryId: number;
   /** Returns whether `origin` is in the query's scope. */
   readonly covers: (origin: string) => boolean;
-  /** Whether the scope is all origins. */
+  /** Whether the query covers all origins. */
   readonly coversAll: boolean;
   /** Whether the peer needs a response even if it lacks nothing. */
   readonly isPending: boolean;
-  /** Exclusive lower bound of the page of origins. */
+  /** A paginated query covers only the origins whose names sort after this one. */
   readonly after: string;
-  /** Inclusive upper bound of the page, or `undefined` on the last page. */
+  /** The last origin name that a paginated query covers, or `undefined` on the last page. */
   readonly upTo: string | undefined;
 }
 
@@ -113,7 +116,11 @@ function takeFitting(origins: readonly string[], vector: VersionVector, bytes: n
   return origins.slice(0, end < 0 ? origins.length : end);
 }
 
-/** @param end Maximum length of `writer` after the call. */
+/**
+ * Writes the versions of the given origins.
+ *
+ * @param end Maximum length of `writer` after the call.
+ */
 function writeOrigins(
   writer: ByteWriter,
   origins: readonly string[],
@@ -139,7 +146,7 @@ function writeOrigins(
 }
 
 /**
- * Decodes the output of {@linkcode writeQuery} or {@linkcode writeNamed}. Fails `reader` on
+ * Decodes the output of {@linkcode writeQuery} or {@linkcode writeNamed}. Calls `reader.fail()` on
  * malformed input.
  */
 export function readQuery(reader: ByteReader): DeltaQuery {

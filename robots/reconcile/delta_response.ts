@@ -21,7 +21,7 @@ export interface DeltaResponse {
   readonly parts: DeltaPart[];
   /** Whether the response was truncated, in which case the peer should query again. */
   readonly isTruncated: boolean;
-  /** Whether the parts contain every local entry that the peer lacks. */
+  /** Whether the response contains every local entry that the peer lacks. */
   readonly isComplete: boolean;
 }
 
@@ -30,24 +30,27 @@ const CLAIM_BYTES_MAX = 8 + 8;
 /** Returns the queried origins for which the peer is behind, sorted by name. */
 function findMissingRemotely(query: DeltaQuery, versions: Versions): string[] {
   const { vector, beyond, covers, after } = query;
-  const lacked = new Set<string>();
+  const staleOrigins = new Set<string>();
   for (const [origin, version] of versions.seen()) {
-    if (version > versionOf(vector, origin)) lacked.add(origin);
+    if (version > versionOf(vector, origin)) staleOrigins.add(origin);
   }
   for (const { origin, from, to } of versions.beyond()) {
     const lowest = Math.max(from, versionOf(vector, origin) + 1);
-    if (to >= lowest && !within(beyond.get(origin), lowest, to)) lacked.add(origin);
+    if (to >= lowest && !within(beyond.get(origin), lowest, to)) staleOrigins.add(origin);
   }
-  // Ended generations are absent from the vector and can only be found through their stored
-  // entries. They sort after their pseudo-origin, possibly on a later page.
+  // The version vector replaces a node's ended generations with a single marker, so their names
+  // must be taken from the stored entries. These names sort after the marker and may fall on a
+  // later page of the query.
   if (
-    [...lacked].some((origin) => isEndedGenerations(origin) && (covers(origin) || after !== ""))
+    [...staleOrigins].some(
+      (origin) => isEndedGenerations(origin) && (covers(origin) || after !== ""),
+    )
   ) {
     for (const { origin, version } of versions.newer(vector)) {
-      if (!within(beyond.get(origin), version, version)) lacked.add(origin);
+      if (!within(beyond.get(origin), version, version)) staleOrigins.add(origin);
     }
   }
-  return [...lacked].filter((origin) => covers(origin) && originFits(origin)).sort();
+  return [...staleOrigins].filter((origin) => covers(origin) && originFits(origin)).sort();
 }
 
 /** Returns the origins in `remote` for which the local replica is behind, sorted by name. */
@@ -73,16 +76,18 @@ export function buildResponse(
   bytesMax: number,
   partsMax: number,
 ): DeltaResponse {
-  const lacked = findMissingRemotely(query, versions);
+  const staleOrigins = findMissingRemotely(query, versions);
   const seen = versions.seen();
   const packer = new PartPacker(bytesMax, partsMax);
-  const share = (packer.partBytesMax * partsMax) / Math.max(1, lacked.length);
-  const responses = lacked.map((origin) => new OriginResponse(origin, query, seen, packer));
+  const share = (packer.partBytesMax * partsMax) / Math.max(1, staleOrigins.length);
+  const responses = staleOrigins.map((origin) => new OriginResponse(origin, query, seen, packer));
   let at = 0;
   const finishBefore = (origin: string | undefined): void => {
-    while (at < lacked.length && lacked[at] !== origin) responses[at++]!.finish();
+    while (at < staleOrigins.length && staleOrigins[at] !== origin) responses[at++]!.finish();
   };
-  for (const { origin, version, key } of versions.newer(floorOf(query, versions, lacked))) {
+  for (const { origin, version, key } of versions.newer(
+    lowerBoundOf(query, versions, staleOrigins),
+  )) {
     finishBefore(origin);
     responses[at]!.offer(version, () => state.entry(key)!, share * (at + 1));
   }
@@ -97,17 +102,17 @@ export function buildResponse(
 }
 
 /**
- * Returns a lower bound that selects only the entries of `lacked` origins that the peer has not
- * seen.
+ * Returns the version vector to pass to `versions.newer()` so that it yields only the entries from
+ * `staleOrigins` that the peer has not seen.
  */
-function floorOf({ vector }: DeltaQuery, versions: Versions, lacked: readonly string[]) {
-  const floor = new Map<string, number>();
-  for (const origin of versions.seen().keys()) floor.set(origin, Number.MAX_SAFE_INTEGER);
-  for (const { origin } of versions.beyond()) floor.set(origin, Number.MAX_SAFE_INTEGER);
-  for (const origin of lacked) {
-    if (!isEndedGenerations(origin)) floor.set(origin, versionOf(vector, origin));
+function lowerBoundOf({ vector }: DeltaQuery, versions: Versions, staleOrigins: readonly string[]) {
+  const lowerBound = new Map<string, number>();
+  for (const origin of versions.seen().keys()) lowerBound.set(origin, Number.MAX_SAFE_INTEGER);
+  for (const { origin } of versions.beyond()) lowerBound.set(origin, Number.MAX_SAFE_INTEGER);
+  for (const origin of staleOrigins) {
+    if (!isEndedGenerations(origin)) lowerBound.set(origin, versionOf(vector, origin));
   }
-  return floor;
+  return lowerBound;
 }
 
 /** Returns whether every origin name is within the size limit. */
@@ -116,7 +121,10 @@ function allOriginsFit(versions: Versions): boolean {
   return versions.beyond().every(({ origin }) => originFits(origin));
 }
 
-/** Builds one origin's share of a response. Versions must be offered in ascending order. */
+/**
+ * Adds the entries of one origin to a response. Versions must be passed to `offer` in ascending
+ * order.
+ */
 class OriginResponse {
   readonly origin: string;
   readonly #packer: PartPacker;
@@ -124,10 +132,13 @@ class OriginResponse {
   /** Version up to which the responder has seen every update. */
   readonly #seen: number;
   readonly #claimBytes: number;
-  /** Index of the part in which space for a claim is reserved. */
+  /**
+   * Index of the response message in which space has been reserved for this origin's version range.
+   */
   #reserved = -1;
   /**
-   * The current part contains every entry that the peer lacks in the range (`#from`, `#reached`].
+   * The current message contains every entry that the peer lacks in the version range (`#from`,
+   * `#reached`].
    */
   #from: number;
   #reached: number;
@@ -150,7 +161,10 @@ class OriginResponse {
     return this.#isTruncated;
   }
 
-  /** Whether an oversized entry was skipped. No versions from that entry onward can be claimed. */
+  /**
+   * Whether an oversized entry was skipped. If so, the response must not claim to cover that
+   * version or any later one.
+   */
   get hasSkipped(): boolean {
     return this.#hasSkipped;
   }
@@ -179,11 +193,12 @@ class OriginResponse {
     this.#reached = version;
   }
 
-  /** Emits the final claim after the last version has been offered. */
+  /** Adds the final range of covered versions to the response. Call this after the last `offer`. */
   finish(): void {
     const isComplete = !this.#isTruncated && !this.#hasSkipped;
     const to = isComplete ? Math.max(this.#reached, this.#seen) : this.#reached;
-    // A claim that extends past the last entry may still need space reserved.
+    // If the covered version range extends past the last entry sent, make sure that the message has
+    // space to encode it.
     if (to <= this.#reached || this.#reserveSpace(0)) this.#claim(to);
   }
 
@@ -213,7 +228,10 @@ class OriginResponse {
   }
 }
 
-/** Returns whether a single run contains the inclusive range from `from` to `to`. */
+/**
+ * Returns whether one of the ranges in `runs` contains every version from `from` to `to`,
+ * inclusive.
+ */
 function within(runs: readonly VersionRun[] | undefined, from: number, to: number): boolean {
   return runs?.some((run) => run.from <= from && to <= run.to) === true;
 }

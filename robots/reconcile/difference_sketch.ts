@@ -14,8 +14,8 @@ import type { ByteReader, ByteWriter } from "../crdt/bytes.ts";
 import type { EntryIndex, SlotWatcher } from "./entry_index.ts";
 
 /**
- * Halving the error would quadruple the sketch, which costs more than it saves below 300
- * differences.
+ * Size of the sketch. Halving the estimation error would take four times as many bytes, which only
+ * pays off above 300 differing entries.
  */
 export const SKETCH_BYTES = 64;
 
@@ -40,7 +40,7 @@ export class DifferenceSketch implements SlotWatcher {
     for (const counter of this.#counters) writer.fixed(counter, 1);
   }
 
-  /** Estimates the size of the symmetric difference from a peer's sketch. */
+  /** Uses a peer's sketch to estimate how many entries differ between the two replicas. */
   estimate(remote: Uint8Array): number {
     let squares = 0;
     for (let i = 0; i < SKETCH_BYTES; i++) {

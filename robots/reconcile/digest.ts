@@ -31,7 +31,7 @@ import {
   entryMessages,
   HEADER_BYTES,
   message,
-  OWN_KINDS,
+  FIRST_STRATEGY_KIND,
   refused,
   accepted,
   NO_REPLY,
@@ -39,12 +39,12 @@ import {
 import { QueryTracker } from "./query_tracker.ts";
 
 const CODE = STRATEGY_CODES.digest;
-const QUERY = OWN_KINDS;
-const PAGE = OWN_KINDS + 1;
-const LAST = OWN_KINDS + 2;
-const MISSING = OWN_KINDS + 3;
+const QUERY = FIRST_STRATEGY_KIND;
+const PAGE = FIRST_STRATEGY_KIND + 1;
+const LAST = FIRST_STRATEGY_KIND + 2;
+const MISSING = FIRST_STRATEGY_KIND + 3;
 
-/** A full ID is four bytes longer than the shortest short ID. */
+/** Maximum number of bytes by which a truncated ID can grow, from 4 bytes to the full 8. */
 const EXTRA_BYTES_MAX = 4;
 
 /** Per-message overhead: header, query ID and cursor. */
@@ -124,15 +124,16 @@ class DigestSession extends BaseSession {
     const queryId = reader.fixed(1);
     const next = reader.number();
     if (!reader.ok || next >= END.high) return refused("malformed");
-    // Advance even on a late response. Otherwise a slow link would restart forever.
+    // Advance the cursor even if the response is late. Otherwise, on a slow link, every exchange
+    // would request the same page.
     this.#cursor = next;
     const hasMore = this.#queries.complete(queryId) && next > 0;
     return this.#receivePage(reader, hasMore ? [this.#query()] : []);
   }
 
   /**
-   * Responds to a page of IDs. `queries` take priority in the burst because they keep the exchange
-   * going.
+   * Responds to a page of the peer's entry IDs. If there are too many replies to send at once,
+   * `queries` take priority because they keep the exchange going.
    */
   #receivePage(reader: ByteReader, queries: readonly Uint8Array[]): ReceiveResult {
     const difference = comparePage(this.state, reader, this.#pageLimits);
@@ -145,8 +146,8 @@ class DigestSession extends BaseSession {
     if (messages.length + queries.length <= burstMessagesMax) {
       return accepted([...messages, ...queries]);
     }
-    // Rotate the selection. Resending superseded entries makes no progress until their replacements
-    // arrive.
+    // Send a different subset of the messages each time. A fixed subset might contain only entries
+    // that the peer has already overwritten, which would stall the sync.
     this.#rotation += 1;
     const start = (mix32(this.#rotation) >>> 0) % messages.length;
     const rotated = [...messages.slice(start), ...messages.slice(0, start)];

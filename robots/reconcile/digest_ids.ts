@@ -78,7 +78,7 @@ function pageOf(state: Reconcilable, from: number, to: number, bytes: number, li
   let end = to;
   for (const { id } of state.trie.within(rangeOf(from, to))) {
     const shortId = truncateId(id, bytes);
-    // List colliding local entries only once.
+    // If several local entries have the same short ID, list that ID only once.
     if (shortIds.length > 0 && equalIds(shortIds.at(-1)!, shortId)) continue;
     if (!budget.take(shortId)) {
       end = shortId.high;
@@ -86,8 +86,8 @@ function pageOf(state: Reconcilable, from: number, to: number, bytes: number, li
     }
     shortIds.push(shortId);
   }
-  // Only forged IDs can fill a page with a single prefix. Omitting some of them at worst causes
-  // redundant transfers.
+  // Always advance, even if IDs with the same 4-byte prefix fill the whole page. Only forged IDs
+  // can do that, and omitting some of them at worst causes redundant transfers.
   end = Math.max(end, from + 1);
   const writer = new ByteWriter().fixed(from).fixed(end % HIGH_END);
   const covered = shortIds.filter(({ high }) => high < end);
@@ -108,19 +108,19 @@ export function comparePage(state: Reconcilable, page: ByteReader, limits: PageL
   if (!page.end || to <= from) return undefined;
   if (shortIds.some(({ high }) => high < from || high >= to)) return undefined;
   const toSend: number[] = [];
-  const lacking: EntryId[] = [];
+  const missingIds: EntryId[] = [];
   let at = 0;
   let matched = -1;
   for (const { id, slot } of state.trie.within(rangeOf(from, to))) {
     const shortId = truncateId(id, bytes);
     for (; at < shortIds.length && compareIds(shortIds[at]!, shortId) < 0; at++) {
-      if (at !== matched) lacking.push(shortIds[at]!);
+      if (at !== matched) missingIds.push(shortIds[at]!);
     }
     if (at < shortIds.length && equalIds(shortIds[at]!, shortId)) matched = at;
     else toSend.push(slot);
   }
-  for (; at < shortIds.length; at++) if (at !== matched) lacking.push(shortIds[at]!);
-  return { toSend, requests: encodeRequests(bytes, lacking, limits) };
+  for (; at < shortIds.length; at++) if (at !== matched) missingIds.push(shortIds[at]!);
+  return { toSend, requests: encodeRequests(bytes, missingIds, limits) };
 }
 
 /**
@@ -181,7 +181,8 @@ function writeShortIds(writer: ByteWriter, bytes: number, shortIds: readonly Ent
 }
 
 /**
- * Reads short IDs until the end of the input. Fails `reader` unless they are strictly ascending.
+ * Reads short IDs until the end of the input. Calls `reader.fail()` unless they are in strictly
+ * ascending order.
  */
 function readShortIds(reader: ByteReader): { bytes: number; shortIds: EntryId[] } {
   const bytes = reader.fixed(1);

@@ -9,7 +9,10 @@
 import { type EntryId, entryId } from "../crdt/entry_id.ts";
 import type { Entries, EntryWatcher } from "../crdt/entries.ts";
 
-/** Observer of slot changes. The slot's ID is readable during both callbacks. */
+/**
+ * Observer that is notified when a slot of the index is filled or emptied. The slot's entry ID can
+ * be read during both callbacks.
+ */
 export interface SlotWatcher {
   filled(slot: number): void;
   emptied(slot: number): void;
@@ -19,14 +22,17 @@ const FREE = -1;
 const CAPACITY_MIN = 16;
 
 export class EntryIndex implements EntryWatcher {
-  /** IDs by slot. Exposed as read-only views that any change invalidates. */
+  /**
+   * The upper and lower halves of the entry ID in each slot. Callers get read-only views that are
+   * valid until the index changes.
+   */
   #high = new Uint32Array(CAPACITY_MIN);
   #low = new Uint32Array(CAPACITY_MIN);
   /** Encoded size of the entry in each slot. */
   #bytes = new Uint32Array(CAPACITY_MIN);
   readonly #keys: (string | undefined)[] = [];
   readonly #free: number[] = [];
-  /** Open addressing with linear probing over slots; at most half full. */
+  /** Hash table from entry ID to slot, using linear probing. It is kept at most half full. */
   #table = new Int32Array(2 * CAPACITY_MIN).fill(FREE);
   #count = 0;
   #digestHigh = 0;
@@ -34,7 +40,7 @@ export class EntryIndex implements EntryWatcher {
   #bytesTotal = 0;
   readonly #watchers: SlotWatcher[] = [];
 
-  /** Indexes `state` and watches it. */
+  /** Indexes the entries of `state` and subscribes to its changes. */
   constructor(state: Entries) {
     for (const key of state.keys()) this.changed(key, undefined, state.entry(key));
     state.watch(this);
@@ -111,7 +117,8 @@ export class EntryIndex implements EntryWatcher {
   }
 
   changed(key: string, before: Uint8Array | undefined, after: Uint8Array | undefined): void {
-    // Hash both views first, because a watcher that reads an entry invalidates them.
+    // Hash the old and new entries before notifying watchers, because a watcher that reads an entry
+    // overwrites the buffer behind `before` and `after`.
     const [oldId, newId] = [before && entryId(before), after && entryId(after)];
     if (oldId !== undefined) this.#remove(key, oldId);
     if (newId !== undefined) this.#insert(key, newId, after!.length);

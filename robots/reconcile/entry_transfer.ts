@@ -15,12 +15,12 @@ import type { MergeResult, Reconcilable } from "./reconcilable.ts";
 import type { ReceiveResult, Limits, RefusalReason } from "./strategy.ts";
 
 /**
- * Message kinds shared by all strategies. Strategy-specific kinds start at `OWN_KINDS`, which opens
- * an exchange.
+ * Message kinds shared by all strategies. Each strategy numbers its own kinds from
+ * `FIRST_STRATEGY_KIND`, and uses that first kind to open an exchange.
  */
 export const ENTRIES = 1;
 export const REQUEST = 2;
-export const OWN_KINDS = 3;
+export const FIRST_STRATEGY_KIND = 3;
 
 export const HEADER_BYTES = 2;
 
@@ -41,7 +41,7 @@ export function accepted(replies: readonly Uint8Array[], items = 0): ReceiveResu
 
 /** Returns whether a message opens an exchange. */
 export function isOpening([, kind]: Uint8Array): boolean {
-  return kind === OWN_KINDS;
+  return kind === FIRST_STRATEGY_KIND;
 }
 
 /** Returns a writer with the message header already written. */
@@ -50,8 +50,8 @@ export function message(code: number, kind: number, expectedBytes?: number): Byt
 }
 
 /**
- * Packs the entries in `slots` into messages, in order and within `limits`. The next exchange finds
- * any remainder. Entries too large for a message are skipped.
+ * Packs the entries in `slots` into messages, in order. Entries that do not fit within `limits` are
+ * left for the next exchange, and entries too large for any message are skipped.
  */
 export function entryMessages(
   state: Reconcilable,
@@ -86,7 +86,10 @@ function entryMessage(code: number, entries: readonly Uint8Array[], bytes: numbe
   return writer.finish();
 }
 
-/** Builds requests for entries by the lower halves of their IDs, within `limits`. */
+/**
+ * Builds as many request messages as `limits` allows. Each requested entry is identified by the
+ * lower half of its ID.
+ */
 export function requestMessages(
   code: number,
   lows: readonly number[],
@@ -122,7 +125,7 @@ export function readEntries(reader: ByteReader): Uint8Array[] {
   return entries;
 }
 
-/** Merges the entries at the end of a message. */
+/** Reads the entries that make up the rest of a message and merges them into `state`. */
 export function receiveEntries(
   state: Reconcilable,
   reader: ByteReader,
@@ -133,7 +136,8 @@ export function receiveEntries(
 }
 
 /**
- * Converts a merge result. The message is refused if it had a rejected entry and no new entries.
+ * Converts a `MergeResult` to a `ReceiveResult`. A message counts as refused if at least one of its
+ * entries was rejected and none was new.
  */
 export function resultOf(merged: MergeResult): ReceiveResult {
   if (merged.kind === "malformed") return refused("malformed");
@@ -177,5 +181,5 @@ export function receiveMessage(
   if (!reader.ok || actualCode !== code) return refused("malformed");
   if (kind === ENTRIES) return receiveEntries(state, reader, nowMs);
   if (kind === REQUEST) return receiveRequest(state, code, reader, limits);
-  return kind < OWN_KINDS ? refused("malformed") : handle(kind, reader);
+  return kind < FIRST_STRATEGY_KIND ? refused("malformed") : handle(kind, reader);
 }

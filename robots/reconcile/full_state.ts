@@ -24,7 +24,7 @@ import {
   HEADER_BYTES,
   receiveEntries,
   message,
-  OWN_KINDS,
+  FIRST_STRATEGY_KIND,
   refused,
   accepted,
   NO_REPLY,
@@ -33,10 +33,10 @@ import {
 import { QueryTracker } from "./query_tracker.ts";
 
 const CODE = STRATEGY_CODES.full_state;
-const OPEN = OWN_KINDS;
-const QUERY = OWN_KINDS + 1;
-/** Kind of the final message of a burst, which also carries entries. */
-export const LAST: number = OWN_KINDS + 2;
+const OPEN = FIRST_STRATEGY_KIND;
+const QUERY = FIRST_STRATEGY_KIND + 1;
+/** Message kind that ends a response. A message of this kind also carries entries. */
+export const LAST: number = FIRST_STRATEGY_KIND + 2;
 
 /** Header size of a `last` message: query ID, slot (below 2^32) and entry count. */
 const LAST_BYTES_MAX = HEADER_BYTES + 1 + 5 + 4;
@@ -50,7 +50,7 @@ export const fullState: Strategy = {
 class FullStateSession extends BaseSession {
   protected override readonly code = CODE;
   readonly #queries = new QueryTracker();
-  /** The peer's slot at which the next query starts. */
+  /** Position in the peer's entry index at which the next query starts. */
   #from = 0;
 
   override begin(): readonly Uint8Array[] {
@@ -76,8 +76,8 @@ class FullStateSession extends BaseSession {
     const messagesMax = this.limits.burstMessagesMax;
     if (kind === QUERY) return accepted(this.#burst(queryId, from, messagesMax));
     const burst = this.#burst(queryId, from, Math.max(1, messagesMax - 1));
-    // Send the reverse query first. Otherwise the peer would merge these entries and send them all
-    // back.
+    // Request the peer's entries before sending the local ones. Otherwise the peer would merge the
+    // local entries and send them all back.
     if (burst.length < messagesMax) burst.unshift(this.#query(QUERY));
     return accepted(burst);
   }
@@ -88,7 +88,7 @@ class FullStateSession extends BaseSession {
     const budget = this.limits.messageBytesMax - LAST_BYTES_MAX;
     const pages: Uint8Array[][] = [];
     let left = 0;
-    // An out-of-range cursor refers to an earlier generation of this replica, so start over.
+    // An out-of-range cursor dates from before this replica restarted, so start from the beginning.
     let slot = from < index.slotsEnd ? from : 0;
     for (; slot < index.slotsEnd; slot++) {
       if (index.keyAt(slot) === undefined) continue;
@@ -119,8 +119,9 @@ class FullStateSession extends BaseSession {
     const next = reader.number();
     if (!reader.ok) return refused("malformed");
     const result = receiveEntries(this.state, reader, nowMs);
-    // Advance even on a late response, or a slow link would restart forever. Also advance past
-    // rejected entries so that they do not block the rest.
+    // Advance the cursor even if the response is late. Otherwise, on a slow link, every exchange
+    // would request the same entries. Also move past rejected entries so that they do not block the
+    // rest.
     this.#from = next;
     if (!this.#queries.complete(queryId) || result.kind === "refused" || next === 0) return result;
     return accepted([this.#query(QUERY)], result.items);

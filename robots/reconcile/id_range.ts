@@ -71,8 +71,8 @@ export function writeIds(writer: ByteWriter, range: IdRange, ids: readonly Entry
 }
 
 /**
- * Decodes the output of {@linkcode writeIds}. Fails `reader` if the IDs are unsorted or outside
- * `range`.
+ * Decodes the output of {@linkcode writeIds}. Calls `reader.fail()` if the IDs are unsorted or
+ * outside `range`.
  */
 export function readIds(reader: ByteReader, range: IdRange): EntryId[] {
   const common = commonBytes(range);

@@ -35,7 +35,10 @@ const CHILDREN = 1 << DIGIT_BITS;
 const COUNT = 0;
 const HIGH = 1;
 const LOW = 2;
-/** First slot in a leaf's bucket, plus one. */
+/**
+ * Offset of the field that heads a leaf's linked list. It holds the first slot number plus one, so
+ * that 0 means empty.
+ */
 const HEAD = 3;
 const NODE_SIZE = 4;
 
@@ -125,8 +128,8 @@ export class IdTrie implements SlotWatcher {
   }
 
   /**
-   * Sums all IDs less than `id`: the smaller IDs in its bucket plus the left siblings of each
-   * ancestor.
+   * Returns the count and XOR of all IDs less than `id`, by combining the smaller IDs in its bucket
+   * with the left siblings of each node on the path to the root.
    */
   #sumBelow(id: EntryId): IdSum {
     const nodes = this.#nodes;

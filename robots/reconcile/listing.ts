@@ -11,7 +11,7 @@ import type { Reconcilable } from "./reconcilable.ts";
 import type { ReceiveResult, Limits } from "./strategy.ts";
 import { entryMessages, accepted, requestMessages } from "./entry_transfer.ts";
 
-/** A range and the sorted IDs that one side has in it. */
+/** An ID range and the sorted entry IDs that one replica has in that range. */
 export interface Listing extends IdRange {
   readonly ids: readonly EntryId[];
 }
@@ -52,13 +52,13 @@ export function paginate<Item>(
 }
 
 /**
- * Responds to a peer's listings with `queries`, then requests for missing entries, then the entries
- * that the peer lacks. Messages beyond `limits` are left to a later exchange. The selection
- * rotates, because resending entries that the peer has superseded makes no progress until their
- * replacements arrive.
+ * Responds to a peer's ID lists with `queries`, then requests for missing entries, then the entries
+ * that the peer lacks. Messages beyond `limits` are left to a later exchange. A different subset is
+ * sent each time, because a fixed subset might contain only entries that the peer has already
+ * overwritten.
  *
- * @param rotation Selects the first message of a truncated burst. Must differ for each response in
- *   a session.
+ * @param rotation Selects the first message to send when not all of them fit. Must differ for each
+ *   response in a session.
  */
 export function respondToListings(
   state: Reconcilable,
@@ -68,12 +68,12 @@ export function respondToListings(
   queries: readonly Uint8Array[],
   listings: readonly Listing[],
 ): ReceiveResult {
-  const lacking = listings.flatMap(({ ids }) =>
+  const missingIds = listings.flatMap(({ ids }) =>
     ids.filter(({ high, low }) => state.index.find(high, low) < 0).map(({ low }) => low),
   );
   const messages = [
     ...queries,
-    ...requestMessages(code, lacking, limits),
+    ...requestMessages(code, missingIds, limits),
     ...entryMessages(state, code, findUnlisted(state, listings), limits),
   ];
   const { burstMessagesMax } = limits;

@@ -45,22 +45,23 @@ import {
   type Strategy,
   STRATEGY_CODES,
 } from "./strategy.ts";
-import { HEADER_BYTES, message, OWN_KINDS, refused } from "./entry_transfer.ts";
+import { HEADER_BYTES, message, FIRST_STRATEGY_KIND, refused } from "./entry_transfer.ts";
 
 const CODE = STRATEGY_CODES.merkle;
-const ROOT = OWN_KINDS;
-const HASHES = OWN_KINDS + 1;
-const IDS = OWN_KINDS + 2;
+const ROOT = FIRST_STRATEGY_KIND;
+const HASHES = FIRST_STRATEGY_KIND + 1;
+const IDS = FIRST_STRATEGY_KIND + 2;
 
 const LEVEL_MAX = 16;
 const CHILDREN = 16;
 
-/** Size of the level, prefix and ID count in a listing. */
+/** Size of the fields that precede a list of IDs: tree level, node prefix and ID count. */
 const LISTING_BYTES = 1 + ID_BYTES + 1;
 
 /**
- * Maximum IDs per listing, chosen to fit in the smallest message. Larger buckets are split one
- * level further, which is rare because the limit is twice the mean bucket size.
+ * Maximum number of IDs listed for one tree node, chosen to fit in the smallest message. Larger
+ * buckets are split one level further, which is rare because the limit is twice the mean bucket
+ * size.
  */
 const IDS_MAX = Math.floor((MESSAGE_BYTES_MIN - HEADER_BYTES - LISTING_BYTES) / ID_BYTES);
 
@@ -73,9 +74,9 @@ interface Prefix {
 interface Mismatches {
   /** Nodes whose children must be compared. */
   readonly prefixes: Prefix[];
-  /** Local ID listings for nodes that are small enough or empty. */
+  /** The local IDs under each tree node that is empty or small enough to list in full. */
   readonly local: Listing[];
-  /** The peer's ID listings, where known. */
+  /** The peer's IDs under each tree node for which they are known. */
   readonly remote: Listing[];
 }
 
@@ -145,7 +146,11 @@ class MerkleSession extends BaseSession {
     } else found.prefixes.push(prefix);
   }
 
-  /** @param level Tree level of the nodes in `found`. */
+  /**
+   * Builds the replies for tree nodes whose hashes differ.
+   *
+   * @param level Tree level of the nodes in `found`.
+   */
   #respond(level: number, found: Mismatches): ReceiveResult {
     const begin = (kind: number) => () => message(CODE, kind).fixed(level, 1);
     const queries = [

@@ -6,7 +6,10 @@
  * @module
  */
 
-/** One byte suffices, because far fewer than 256 responses are ever in flight. */
+/**
+ * Number of distinct query IDs. One byte is enough, because far fewer than 256 responses are ever
+ * in flight.
+ */
 const ID_COUNT = 256;
 
 export class QueryTracker {

@@ -37,10 +37,10 @@ import {
 import { EMPTY_HASH, hashOf, hashOfAll } from "./id_trie.ts";
 import { respondToListings, type Listing, listingOf, paginate } from "./listing.ts";
 import { type ReceiveResult, type Strategy, STRATEGY_CODES } from "./strategy.ts";
-import { message, OWN_KINDS, refused } from "./entry_transfer.ts";
+import { message, FIRST_STRATEGY_KIND, refused } from "./entry_transfer.ts";
 
 const CODE = STRATEGY_CODES.range_based;
-const RANGES = OWN_KINDS;
+const RANGES = FIRST_STRATEGY_KIND;
 
 /** Branching factor. A higher value saves round trips but costs more bytes. */
 const PARTS = 8;
@@ -48,13 +48,15 @@ const PARTS = 8;
 /** Listing up to this many IDs is cheaper than splitting the range again. */
 const IDS_MAX = 16;
 
-/** Content types of a range in a message. */
+/**
+ * Tags for the data that accompanies an ID range in a message: nothing, a hash, or a list of IDs.
+ */
 const SKIP = 0;
 const HASH = 1;
 const IDS = 2;
 const KINDS = 3;
 
-type Claim =
+type RangeSummary =
   | (IdRange & { readonly kind: typeof HASH; readonly hash: EntryId })
   | (Listing & { readonly kind: typeof IDS });
 
@@ -73,22 +75,22 @@ class RangeBasedSession extends BaseSession {
   }
 
   protected override handle(kind: number, reader: ByteReader): ReceiveResult {
-    const claims = kind === RANGES ? readClaims(reader) : undefined;
-    return claims === undefined ? refused("malformed") : this.#respond(claims);
+    const summaries = kind === RANGES ? readSummaries(reader) : undefined;
+    return summaries === undefined ? refused("malformed") : this.#respond(summaries);
   }
 
-  #respond(claims: readonly Claim[]): ReceiveResult {
-    const local: Claim[] = [];
+  #respond(summaries: readonly RangeSummary[]): ReceiveResult {
+    const local: RangeSummary[] = [];
     const remote: Listing[] = [];
-    for (const claim of claims) {
-      if (claim.kind === IDS) remote.push(claim);
-      else this.#compare(claim, claim.hash, local, remote);
+    for (const summary of summaries) {
+      if (summary.kind === IDS) remote.push(summary);
+      else this.#compare(summary, summary.hash, local, remote);
     }
     const queries = this.#write(local);
     return respondToListings(this.state, CODE, this.limits, this.#rotation++, queries, remote);
   }
 
-  #compare({ from, to }: IdRange, hash: EntryId, local: Claim[], remote: Listing[]): void {
+  #compare({ from, to }: IdRange, hash: EntryId, local: RangeSummary[], remote: Listing[]): void {
     const sum = this.state.trie.sum({ from, to });
     if (equalIds(hashOf(sum), hash)) return;
     if (equalIds(hash, EMPTY_HASH)) remote.push({ from, to, ids: [] });
@@ -97,10 +99,10 @@ class RangeBasedSession extends BaseSession {
   }
 
   /** Splits `range`, which contains `count` local IDs, into parts with equal counts. */
-  #split(range: IdRange, count: number): Claim[] {
+  #split(range: IdRange, count: number): RangeSummary[] {
     const { trie } = this.state;
     const first = trie.rank(range.from);
-    const parts: Claim[] = [];
+    const parts: RangeSummary[] = [];
     let { from } = range;
     for (let part = 1; part <= PARTS; part++) {
       const to =
@@ -112,7 +114,8 @@ class RangeBasedSession extends BaseSession {
   }
 
   /**
-   * Returns the shortest bound with exactly `rank` IDs below it. There must be an ID on each side.
+   * Returns the shortest range boundary that has exactly `rank` IDs below it. There must be at
+   * least one ID on each side of the boundary.
    */
   #boundAt(rank: number): EntryId {
     const before = this.state.trie.at(rank - 1);
@@ -120,34 +123,42 @@ class RangeBasedSession extends BaseSession {
     return truncateId(after, sharedBytes(before, after) + 1);
   }
 
-  #write(claims: readonly Claim[]): Uint8Array[] {
-    return paginate(claims, this.limits, () => message(CODE, RANGES), writeClaim);
+  #write(summaries: readonly RangeSummary[]): Uint8Array[] {
+    return paginate(summaries, this.limits, () => message(CODE, RANGES), writeSummary);
   }
 }
 
-/** @param previous The preceding claim in the same message. */
-function writeClaim(writer: ByteWriter, claim: Claim, previous: Claim | undefined): void {
+/**
+ * Writes an ID range with its hash or ID list.
+ *
+ * @param previous The preceding range in the same message.
+ */
+function writeSummary(
+  writer: ByteWriter,
+  summary: RangeSummary,
+  previous: RangeSummary | undefined,
+): void {
   const reached = previous?.to ?? START;
-  if (!equalIds(reached, claim.from)) writeBound(writer, SKIP, reached, claim.from);
-  writeBound(writer, claim.kind, claim.from, claim.to);
-  if (claim.kind === HASH) writeId(writer, claim.hash);
-  else writeIds(writer, claim, claim.ids);
+  if (!equalIds(reached, summary.from)) writeBound(writer, SKIP, reached, summary.from);
+  writeBound(writer, summary.kind, summary.from, summary.to);
+  if (summary.kind === HASH) writeId(writer, summary.hash);
+  else writeIds(writer, summary, summary.ids);
 }
 
 /** Decodes the ranges in a message. Returns `undefined` if the message is malformed. */
-function readClaims(reader: ByteReader): Claim[] | undefined {
-  const claims: Claim[] = [];
+function readSummaries(reader: ByteReader): RangeSummary[] | undefined {
+  const summaries: RangeSummary[] = [];
   let from = START;
   let skipped = false;
   while (reader.remaining > 0) {
     const { kind, to } = readBound(reader, from);
     if (from === END || compareIds(to, from) <= 0 || (skipped && kind === SKIP)) reader.fail();
-    if (kind === HASH) claims.push({ from, to, kind, hash: readId(reader) });
-    if (kind === IDS) claims.push({ from, to, kind, ids: readIds(reader, { from, to }) });
+    if (kind === HASH) summaries.push({ from, to, kind, hash: readId(reader) });
+    if (kind === IDS) summaries.push({ from, to, kind, ids: readIds(reader, { from, to }) });
     from = to;
     skipped = kind === SKIP;
   }
-  return reader.end && !skipped && claims.length > 0 ? claims : undefined;
+  return reader.end && !skipped && summaries.length > 0 ? summaries : undefined;
 }
 
 function writeBound(writer: ByteWriter, kind: number, before: EntryId, bound: EntryId): void {

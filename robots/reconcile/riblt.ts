@@ -29,7 +29,7 @@ import {
   entryMessages,
   HEADER_BYTES,
   message,
-  OWN_KINDS,
+  FIRST_STRATEGY_KIND,
   refused,
   accepted,
   NO_REPLY,
@@ -37,37 +37,43 @@ import {
 } from "./entry_transfer.ts";
 
 const CODE = STRATEGY_CODES.riblt;
-const OPEN = OWN_KINDS;
-const MORE = OWN_KINDS + 1;
-const SYMBOLS = OWN_KINDS + 2;
+const OPEN = FIRST_STRATEGY_KIND;
+const MORE = FIRST_STRATEGY_KIND + 1;
+const SYMBOLS = FIRST_STRATEGY_KIND + 2;
 
 /** Header size: digest, entry count, and three varints up to {@linkcode SYMBOLS_MAX}. */
 const SYMBOLS_HEADER_BYTES = HEADER_BYTES + 8 + 8 + 3 * 4;
 
-/** Maximum ranges per request, enough to cover every gap in one burst. */
+/**
+ * Maximum number of symbol ranges per request, enough to ask again for all symbols lost from one
+ * burst of messages.
+ */
 const RANGES_MAX = 16;
 
 /**
- * Safety margins for the sketch's 18% standard error. With 10%, two out of three first responses
- * decode. Large differences need fewer symbols per entry and can afford 40%, with which nearly all
- * decode.
+ * Safety margins added to the estimated number of differences, which has a standard error of 18%.
+ * With a 10% margin, the first response can be decoded two times out of three. Large differences
+ * need fewer symbols per entry and can afford a 40% margin, which nearly always suffices.
  */
 const MARGIN_SMALL = 0.1;
 const MARGIN_LARGE = 0.4;
 const MANY_DIFFERENCES = 10_000;
 
-/** Maximum decoder restarts caused by peer changes before deferring to the next exchange. */
+/**
+ * Maximum number of times that decoding restarts because the peer's state changed. After that, the
+ * session waits for the next exchange.
+ */
 const RESTARTS_MAX = 8;
 
 /**
- * Minimum number of extra symbols to request after a failed decode. The usual increment is one
- * eighth.
+ * Minimum number of extra symbols to request when decoding fails. Normally, the symbol count grows
+ * by one eighth.
  */
-const MORE_MIN = 8;
+const EXTRA_SYMBOLS_MIN = 8;
 
 /**
- * Symbols allowed beyond twice the total entry count. More would not help: the probability that two
- * IDs map to the same indexes among this many symbols is below 10^-10.
+ * The symbol limit is twice the combined entry count plus this number. More would not help, because
+ * the probability that two IDs map to the same indexes among this many symbols is below 10^-10.
  */
 const SYMBOLS_SPARE = 1024;
 
@@ -78,9 +84,9 @@ export const riblt: Strategy = {
 };
 
 /**
- * Returns the number of symbols that decodes `differences` at least 75% of the time: 2 per
- * difference for 10, 1.52 for 100, and 1.35 asymptotically. Fitted to measurements that agree with
- * the paper.
+ * Returns how many symbols are needed to decode `differences` differing entries at least 75% of the
+ * time. This is 2 symbols per entry for 10 entries, 1.52 for 100, and 1.35 in the limit. The
+ * formula is fitted to measurements that agree with the RIBLT paper.
  */
 export function symbolsFor(differences: number): number {
   return Math.ceil(1.35 * differences + 1.5 * Math.sqrt(differences) + 2);
@@ -119,8 +125,9 @@ class RibltSession extends BaseSession {
 
   override begin(): readonly Uint8Array[] {
     const difference = this.#decode();
-    // A large difference is transferred in batches without new symbols. If the last request made no
-    // progress, the peer may have changed, so compare the states again.
+    // Once decoded, a large difference is transferred in batches without fetching more symbols. If
+    // the last request made no progress, the peer's state may have changed, so compare the states
+    // again.
     if (difference !== undefined && difference.toRequest.length < this.#requested) {
       const replies = this.#transfer(difference);
       if (replies.length > 0) return replies;
@@ -153,7 +160,7 @@ class RibltSession extends BaseSession {
   #more(decoder: RibltDecoder): Uint8Array {
     const { end, digest } = decoder;
     const gaps = decoder.gaps(RANGES_MAX);
-    const more = gaps.length > 0 ? 0 : end + Math.max(MORE_MIN, Math.ceil(end / 8));
+    const more = gaps.length > 0 ? 0 : end + Math.max(EXTRA_SYMBOLS_MIN, Math.ceil(end / 8));
     this.#needed = Math.min(this.#symbolLimit(decoder), Math.max(this.#needed, more));
     const ranges = gaps.length > 0 ? gaps : [{ from: end, to: this.#needed }];
     const writer = message(CODE, MORE).number(this.state.index.count);
@@ -197,7 +204,8 @@ class RibltSession extends BaseSession {
     }
     if (!reader.end || ranges.length === 0) return refused("malformed");
     const limit = symbolsMax(index.count, count);
-    // The state has changed, and symbols from different states cannot be combined, so restart at 0.
+    // The state has changed. Symbols from different states cannot be combined, so start again from
+    // the first symbol.
     if (!equalIds(digest, index.digest)) {
       const restartCount = Math.min(needed, limit);
       return accepted(this.#burst([{ from: 0, to: restartCount }], restartCount));
@@ -240,7 +248,8 @@ class RibltSession extends BaseSession {
     if (!this.#awaitingSymbols) return NO_REPLY;
     const decoder = this.#decoderOf(digest, count);
     const limit = this.#symbolLimit(decoder);
-    // Bound allocation to what one complete burst could have delivered.
+    // To limit memory use, accept only symbol indexes that one full burst of messages could have
+    // reached.
     const reach = decoder.end + this.#symbolsPerMessage * this.limits.burstMessagesMax;
     if (
       count !== decoder.count ||
@@ -260,7 +269,10 @@ class RibltSession extends BaseSession {
     return refused("contradictory");
   }
 
-  /** Returns the decoder for the peer state `digest`, replacing a decoder for any other state. */
+  /**
+   * Returns the decoder for the peer's state with the given `digest`. A decoder for a different
+   * state is discarded.
+   */
   #decoderOf(digest: EntryId, count: number): RibltDecoder {
     if (this.#decoder !== undefined && equalIds(this.#decoder.digest, digest)) return this.#decoder;
     if (this.#decoder !== undefined) this.#restarts += 1;

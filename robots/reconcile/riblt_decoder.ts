@@ -44,7 +44,7 @@ export interface SymbolRange {
 export interface Difference {
   /** Slots of the entries that the peer lacks. */
   readonly toSend: readonly number[];
-  /** Lower ID halves of the entries that are missing locally. */
+  /** The lower 32 bits of the ID of each entry that is missing locally. */
   readonly toRequest: readonly number[];
 }
 
@@ -52,7 +52,7 @@ export class RibltDecoder {
   readonly digest: EntryId;
   readonly count: number;
   #symbols = emptySymbols(0);
-  /** 1 at the index of each received symbol. */
+  /** One flag per symbol index, set to 1 once that symbol has been received. */
   #known = new Uint8Array(0);
   #end = 0;
   #received = 0;
@@ -89,7 +89,7 @@ export class RibltDecoder {
       const high = reader.fixed();
       const low = reader.fixed();
       const check = reader.fixed(CHECKSUM_BYTES);
-      // Every ID maps to symbol 0, so it must equal the digest.
+      // Symbol 0 is the XOR of all entry IDs, so it must equal the state digest.
       if (i === 0 && (high !== this.digest.high || low !== this.digest.low)) return false;
       if (this.#known[i] === 1) continue;
       this.#known[i] = 1;
@@ -116,7 +116,8 @@ export class RibltDecoder {
   }
 
   /**
-   * Decodes the difference from the local state. Returns `undefined` if more symbols are needed.
+   * Decodes the difference between the peer's state and the local state. Returns `undefined` if
+   * more symbols are needed.
    */
   decode(local: CodedSymbols, index: EntryIndex): Difference | undefined {
     this.#untried = 0;
@@ -156,9 +157,10 @@ export class RibltDecoder {
 }
 
 /**
- * Peels pure symbols in place until none remain.
+ * Repeatedly finds a symbol that contains a single ID and removes that ID from all symbols, in
+ * place.
  *
- * @param known 1 at the index of each received symbol.
+ * @param known One flag per symbol index, set to 1 if that symbol was received.
  * @param found Called for each decoded ID.
  * @returns Whether decoding is complete: symbol 0 was received and all symbols are empty.
  */
@@ -178,7 +180,7 @@ function peel(
     filled += 1;
     if (checksumMatches(i)) round.push(i);
   }
-  // 1 at the index of each symbol queued for the next round.
+  // One flag per symbol index, set to 1 if that symbol is queued for the next decoding pass.
   const queued = new Uint8Array(end);
   while (round.length > 0 && ids < 2 * end) {
     const next: number[] = [];

@@ -13,15 +13,25 @@ import { riblt } from "./riblt.ts";
 import type { Limits, Strategy, StrategyName } from "./strategy.ts";
 import type { Reconcilable } from "./reconcilable.ts";
 
-const CONCRETE: readonly Strategy[] = [fullState, digest, delta, merkle, rangeBased, riblt];
+const CONCRETE_STRATEGIES: readonly Strategy[] = [
+  fullState,
+  digest,
+  delta,
+  merkle,
+  rangeBased,
+  riblt,
+];
 
-/** Creates a session that initiates with `opening` and responds to every strategy. */
+/**
+ * Creates a session that starts exchanges with the `opening` strategy and can respond to any
+ * strategy.
+ */
 export function createAutoSession(
   state: Reconcilable,
   limits: Limits,
   opening: StrategyName,
 ): AutoSession {
-  return new AutoSession(state, limits, CONCRETE, opening);
+  return new AutoSession(state, limits, CONCRETE_STRATEGIES, opening);
 }
 
 /** Sends a handshake and lets the receiver choose the strategy. */
@@ -32,7 +42,7 @@ const auto: Strategy = {
 };
 
 /** All strategies, `auto` first. */
-const STRATEGIES: readonly Strategy[] = [auto, ...CONCRETE];
+const STRATEGIES: readonly Strategy[] = [auto, ...CONCRETE_STRATEGIES];
 
 export function strategyOf(name: StrategyName): Strategy {
   return STRATEGIES.find((strategy) => strategy.name === name)!;

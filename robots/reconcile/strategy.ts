@@ -39,7 +39,10 @@ export interface Limits {
 /** Smallest message size at which every strategy makes progress, provided that the entries fit. */
 export const MESSAGE_BYTES_MIN = 512;
 
-/** Default burst size, small enough for a 1,000-message inbox to absorb bursts from many peers. */
+/**
+ * Default limit on the number of replies to one message. It is small enough for a 1,000-message
+ * inbox to absorb replies from many peers at once.
+ */
 export const BURST_MESSAGES_MAX = 16;
 
 /** The outcome of a received message. */

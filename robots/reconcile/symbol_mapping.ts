@@ -20,13 +20,13 @@ import { mix32 } from "../crdt/entry_id.ts";
 export const CHECKSUM_BYTES = 2;
 
 /**
- * Returns the next mapped index after `index`, which may far exceed 2^32.
+ * Returns the next symbol index after `index` that an ID maps to. The result may far exceed 2^32.
  *
- * @param walk 32-bit walk state, different at each step.
+ * @param walk 32-bit state of the ID's pseudorandom generator, which differs at each step.
  */
 export function symbolAfter(index: number, walk: number): number {
-  // The radicand is in [1, 2^32], so the factor is at least 1. The factor does not depend on
-  // `index`, which lets the CPU pipeline successive steps and doubles the speed.
+  // The argument of the square root is in [1, 2^32], so the factor is at least 1. The factor does
+  // not depend on `index`, which lets the CPU pipeline successive steps and doubles the speed.
   const factor = 0x1_0000 / Math.sqrt((mix32(walk) >>> 0) + 1);
   return Math.floor((index + 1.5) * factor - 0.5);
 }

@@ -43,7 +43,8 @@ const MESSAGE_BYTES_DEFAULT = 64 * 1024;
 const ENTRY_OVERHEAD_BYTES = 64;
 
 /**
- * Maximum number of sessions. Evicting the least recently used session costs its peer one exchange.
+ * Maximum number of sessions. Beyond this, the least recently used session is evicted, which sets
+ * its peer back by one exchange.
  */
 export const PEERS_MAX = 256;
 
@@ -65,7 +66,10 @@ export class SyncSessions {
   readonly #state: Reconcilable;
   readonly #limits: Limits;
   readonly #strategy: StrategyName;
-  /** Least recently used first, because a Map keeps insertion order. */
+  /**
+   * Sessions by peer name. The Map's insertion order is used to keep the least recently used
+   * session first.
+   */
   readonly #peers = new Map<string, Peer>();
 
   /**

@@ -42,20 +42,23 @@ export interface ConnectOptions {
   readonly env?: NodeJS.ProcessEnv;
 }
 
-/** A healthy Redis responds within a millisecond; 2 s allows for a fork or a slow disk. */
+/**
+ * Default command timeout. A healthy server responds within a millisecond; 2 s allows for a fork or
+ * a slow disk.
+ */
 export const COMMAND_TIMEOUT_MS = 2_000;
 /** Maximum duration of a blocking read, which also bounds how long closing waits for it. */
 const BLOCK_MS_MAX = 1_000;
 /** Time past the BLOCK timeout after which a connection without a reply is considered dead. */
 const BLOCK_GRACE_MS = 2_000;
-/** Even an intercontinental TLS connection takes less than a second. */
+/** Connection timeout. Even an intercontinental TLS handshake takes less than a second. */
 const CONNECT_TIMEOUT_MS = 5_000;
-/** Default timeout of `whenReady`. Connecting to a reachable Redis takes milliseconds. */
-const READY_MS_MAX = 5_000;
+/** Default timeout of `whenReady`. Connecting to a reachable server takes milliseconds. */
+const READY_TIMEOUT_MS = 5_000;
 /** A connection with pending commands is considered dead after this long without data. */
-const SILENCE_MS_MAX = 5_000;
+const SOCKET_TIMEOUT_MS = 5_000;
 /** BullMQ blocks for up to 10 s, so its socket timeout must be longer. */
-const BULLMQ_SILENCE_MS_MAX = 15_000;
+const BULLMQ_SOCKET_TIMEOUT_MS = 15_000;
 /** The backoff starts small because most disconnects are quick local restarts. */
 const RETRY_STEP_MS = 25;
 /** Maximum reconnect delay, chosen so that a run recovers within 2 s of Redis coming back. */
@@ -65,8 +68,8 @@ const RETRY_MS_MAX = 250;
  * socket.
  */
 const DISCONNECT_TIMEOUT_MS = 500;
-/** Upper bound for `close`. It exceeds both the reconnect delay and the disconnect timeout. */
-const CLOSE_MS_MAX = 1_000;
+/** Timeout for `close`. It exceeds both the reconnect delay and the disconnect timeout. */
+const CLOSE_TIMEOUT_MS = 1_000;
 
 /**
  * Creates a client for `url` that reconnects until it is closed. Await {@linkcode whenReady} before
@@ -137,7 +140,7 @@ function suppressWarnings(redis: Redis, onError: (error: Error) => void = () => 
  * @throws Error if `timeoutMs` elapses or the client is closed. The last connection error is used
  *   if there is one.
  */
-export function whenReady(redis: Redis, timeoutMs = READY_MS_MAX): Promise<void> {
+export function whenReady(redis: Redis, timeoutMs = READY_TIMEOUT_MS): Promise<void> {
   if (redis.status === "ready") return Promise.resolve();
   const { promise, resolve, reject } = Promise.withResolvers<void>();
   let last: Error | undefined;
@@ -165,7 +168,7 @@ export async function close(redis: Redis): Promise<void> {
   if (redis.status === "end") return;
   const { promise: ended, resolve } = Promise.withResolvers<void>();
   redis.once("end", resolve);
-  const timer = setTimeout(resolve, CLOSE_MS_MAX);
+  const timer = setTimeout(resolve, CLOSE_TIMEOUT_MS);
   redis.disconnect();
   await ended;
   clearTimeout(timer);
@@ -179,7 +182,7 @@ type RoleOptions = Pick<
 function roleOptions(options: ConnectOptions): RoleOptions {
   const { role = "commands", commandTimeoutMs = COMMAND_TIMEOUT_MS } = options;
   if (role === "bullmq") {
-    return { maxRetriesPerRequest: null, socketTimeout: BULLMQ_SILENCE_MS_MAX };
+    return { maxRetriesPerRequest: null, socketTimeout: BULLMQ_SOCKET_TIMEOUT_MS };
   }
   // A blocking read may never settle after a reconnect, so set both a command and a socket timeout.
   const timeoutMs =
@@ -187,12 +190,12 @@ function roleOptions(options: ConnectOptions): RoleOptions {
   return {
     ...sendOnce,
     commandTimeout: timeoutMs,
-    socketTimeout: Math.max(SILENCE_MS_MAX, timeoutMs),
+    socketTimeout: Math.max(SOCKET_TIMEOUT_MS, timeoutMs),
   };
 }
 
 const sendOnce: RoleOptions = {
-  // The offline queue is unbounded.
+  // Disable the offline queue, because it would grow without limit during an outage.
   enableOfflineQueue: false,
   // Reject all pending commands as soon as the connection is lost.
   maxRetriesPerRequest: 0,

@@ -62,8 +62,8 @@ const BANNER_TIMEOUT_MS = 500;
 const REQUIRED = `Redis >= ${REDIS_VERSION_MIN} is required`;
 
 /**
- * Explains `error` if it is a rejection. Returns `undefined` for transient errors such as an
- * outage.
+ * Returns an explanation if `error` means that Redis rejected the client, or `undefined` for a
+ * transient error such as an outage.
  */
 export function rejectionReason(error: unknown): string | undefined {
   if (!(error instanceof Error)) return undefined;

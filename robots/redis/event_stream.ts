@@ -1,5 +1,5 @@
 /**
- * The events and quarantine streams of a run.
+ * Reads and writes the Redis streams that hold a run's events and quarantined messages.
  *
  * @module
  */

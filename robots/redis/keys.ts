@@ -29,9 +29,12 @@ export interface RunKeys {
   readonly roster: string;
   /** Hash: host -> JSON with its capacity and heartbeat counter. */
   readonly hosts: string;
-  /** Hash: robot -> its initial share (secret.proto: Update), from which it restarts. */
+  /**
+   * Hash: robot -> its initial share of the secret (an `Update` in secret.proto), reloaded on every
+   * restart.
+   */
   readonly shares: string;
-  /** Hash: robot -> number of starts. */
+  /** Hash: robot -> number of times it has been started. */
   readonly generations: string;
   /** Hash: `version` and `plan` (JSON) of the active fault plan. */
   readonly faults: string;
@@ -41,15 +44,15 @@ export interface RunKeys {
   readonly events: string;
   /** Stream: messages that violated an invariant or failed to decode, with the reason. */
   readonly quarantine: string;
-  /** Stream: commands to the process that runs a robot: `command`, `robot`. */
+  /** Stream: control commands for robots, with the fields `command` and `robot`. */
   readonly control: string;
   /** Prefix of every BullMQ key. */
   readonly bull: string;
-  /** BullMQ queue of one process's ticks. */
+  /** Returns the name of the BullMQ queue that delivers gossip ticks to a process. */
   ticks(process: string): string;
   /** Stream: the messages for one robot. */
   inbox(robot: RobotId): string;
-  /** String with an expiry: which host runs a robot. */
+  /** String with a TTL: the ID of the process that runs the robot. */
   lease(robot: RobotId): string;
 }
 

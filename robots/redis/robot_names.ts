@@ -1,6 +1,6 @@
 /**
- * Names of a run's slots (the robots that are assigned a share), in the same order in every
- * process.
+ * Names of a run's initial robots (those that are assigned a share of the secret), in the same
+ * order in every process.
  *
  * @module
  */
@@ -10,7 +10,10 @@ export function slotNames(robots: number): RobotId[] {
   return Array.from({ length: robots }, (_, i) => robotName(i));
 }
 
-/** Orders robots deterministically: slots first, then robots that joined later, sorted by name. */
+/**
+ * Orders robots deterministically: the initial robots first, then those that joined later, sorted
+ * by name.
+ */
 export function robotsInOrder(
   slots: readonly RobotId[],
   robots: readonly RobotId[],

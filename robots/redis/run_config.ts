@@ -13,7 +13,10 @@ export interface RunConfig {
   /** The hearsay version that created the run, for compatibility checks on other machines. */
   readonly version: string;
   readonly seed: string;
-  /** Number of slots. Additional robots may join with an empty share. */
+  /**
+   * Number of robots among which the secret is distributed. More robots may join later, but they
+   * start with no words.
+   */
   readonly robots: number;
   readonly copies: number;
   readonly gossipMs: number;
@@ -35,7 +38,10 @@ export interface SecretManifest {
   readonly sha256: string;
 }
 
-/** `dealing` while shares are being distributed, then `running`, then the outcome. */
+/**
+ * State of a run: `dealing` while the secret is being distributed, then `running`, and finally
+ * `won`, `stopped` or `failed`.
+ */
 export type RunState = "dealing" | "running" | "won" | "stopped" | "failed";
 
 /** Checks whether `state` is terminal. */

@@ -1,5 +1,6 @@
 /**
- * Stores a run in Redis: its configuration, shares, fault plan, roster and outcome.
+ * Stores a run in Redis: its configuration, shares of the secret, fault plan, list of robots and
+ * outcome.
  *
  * @module
  */
@@ -30,19 +31,23 @@ if state == 'won' or state == 'stopped' or state == 'failed' then return state e
 redis.call('HSET', KEYS[1], 'state', unpack(ARGV, 2))
 return ''`;
 
-/** Polling interval while shares are being distributed. */
+/** Polling interval while waiting for the secret to be distributed. */
 const SHARES_POLL_MS = 50;
 
-/** Allows 30 s for distributing shares, which normally takes well under a second. */
+/**
+ * Maximum number of polls (30 s in total) while waiting for the secret to be distributed, which
+ * normally takes well under a second.
+ */
 const SHARES_POLLS_MAX = 600;
 
 /** The run status that robots and hosts poll, fetched in one round trip. */
 export interface PolledRunState {
-  /** `undefined` when Redis has lost the run. */
+  /** The run's state, or `undefined` if Redis has lost the run's data. */
   readonly state: RunState | undefined;
   /**
-   * Changes after Redis loses its data, so that every process restores its part, not only the first
-   * to notice. `undefined` until a restore has started.
+   * Random ID that changes whenever the run is restored after data loss. This lets every process
+   * detect the loss and restore its own data. It is `undefined` between the loss and the first
+   * restore.
    */
   readonly epoch: string | undefined;
   /** Version of the active fault plan, if any. */
@@ -53,7 +58,10 @@ export interface PolledRunState {
 export interface RunDescription {
   readonly config: RunConfig;
   readonly state: RunState;
-  /** When share distribution finished, on the local {@linkcode monotonicNowMs} clock. */
+  /**
+   * Time at which the secret had been fully distributed, on the local {@linkcode monotonicNowMs}
+   * clock.
+   */
   readonly startedAtMs: number;
   /** @see PolledRunState */
   readonly epoch?: string | undefined;
@@ -68,7 +76,10 @@ export class RunStore {
   readonly keys: RunKeys;
   readonly redis: Redis;
   #id: string | undefined;
-  /** Epoch of the data that this process first saw or last restored. */
+  /**
+   * The run's epoch when this process first read or last restored the run. A different value in
+   * Redis indicates data loss.
+   */
   #epoch: string | undefined;
 
   constructor(redis: Redis, run: RunName) {
@@ -125,7 +136,7 @@ export class RunStore {
     };
   }
 
-  /** Like {@linkcode describe}, but waits until all shares are distributed. */
+  /** Like {@linkcode describe}, but waits until the secret has been distributed to the robots. */
   async describeOpen(): Promise<RunDescription | undefined> {
     for (let polls = 1; ; polls++) {
       const description = await this.describe();
@@ -198,12 +209,12 @@ export class RunStore {
     await execAll(pipeline);
   }
 
-  /** Returns a robot's initial share, or `undefined` if it joined without one. */
+  /** Returns a robot's initial share of the secret, or `undefined` if it joined without one. */
   async share(robot: RobotId): Promise<Uint8Array | undefined> {
     return (await this.redis.hgetBuffer(this.keys.shares, robot)) ?? undefined;
   }
 
-  /** Lists every robot that has a share or a roster entry. */
+  /** Lists every robot that has a share of the secret or has registered with the run. */
   async slots(): Promise<RobotId[]> {
     const [assigned, seen] = await Promise.all([
       this.redis.hkeys(this.keys.shares),
@@ -226,7 +237,7 @@ export class RunStore {
     await this.redis.hset(this.keys.roster, robot, encodeRosterEntry(entry));
   }
 
-  /** Adds a roster entry. Returns `false` if the name is taken. */
+  /** Registers a robot with the run. Returns `false` if the name is taken. */
   async addRobot(robot: RobotId, entry: RosterEntry): Promise<boolean> {
     return (await this.redis.hsetnx(this.keys.roster, robot, encodeRosterEntry(entry))) === 1;
   }
@@ -273,7 +284,7 @@ export class RunStore {
   /** Restores the fault plan after data loss. Never overwrites an existing plan. */
   async restoreFaults(version: string | undefined, plan: FaultPlan): Promise<void> {
     if (version === undefined) return;
-    // Use one transaction, or the version of one plan could be stored with the rules of another.
+    // Use a transaction so that the version of one plan is never stored with the rules of another.
     const steps = this.redis.multi();
     for (const [field, value] of Object.entries({ version, ...planFields(plan) })) {
       steps.hsetnx(this.keys.faults, field, value);

@@ -1,5 +1,6 @@
 /**
- * Elects the winner with SETNX (`SET ... NX`). The first claim wins, and claims never block.
+ * Elects the winner with SETNX (`SET ... NX`). The first robot to set the key wins, and no robot
+ * ever waits for a lock.
  *
  * @module
  */

@@ -9,7 +9,7 @@ import { crc32 } from "node:zlib";
 /** Above this size, Node's native routine is faster despite the call overhead. */
 const SHORT_BYTES_MAX = 192;
 
-/** The polynomial of zlib, gzip and Ethernet, lowest bit first. */
+/** The CRC-32 polynomial used by zlib, gzip and Ethernet, in reversed bit order. */
 const POLYNOMIAL = 0xedb8_8320;
 
 /** Four 256-entry lookup tables for processing four bytes at a time (slicing-by-4). */

@@ -88,7 +88,7 @@ export function decodeMessage<Summary, Update>(
   return { ok: true, message };
 }
 
-/** The content of a message: `summary`, `update` or `summary+update`. */
+/** Returns the kind of content that a message carries: `summary`, `update` or `summary+update`. */
 export function kindOf(message: Message<unknown, unknown>): string {
   if (message.update === undefined) return "summary";
   return message.summary === undefined ? "update" : "summary+update";

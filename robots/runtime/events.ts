@@ -12,11 +12,11 @@ const { Event } = hearsay.v1;
 export const EVENT_KINDS = [
   /** Messages handed to the transport. */
   "sent",
-  /** Messages that arrived and decoded. */
+  /** Messages that were received and successfully decoded. */
   "received",
   /** Messages dropped by the fault layer or the transport. */
   "lost",
-  /** Extra copies that the fault layer made. */
+  /** Duplicate messages created by fault injection. */
   "duplicated",
   /** Messages delayed by the fault layer. */
   "delayed",
@@ -32,13 +32,16 @@ export const EVENT_KINDS = [
   "merged",
   /** A robot knows every word. */
   "converged",
-  /** A complete robot has learned nothing new for the quiet period. */
+  /** A robot that has the whole secret has learned nothing new for the configured quiet period. */
   "quiescent",
   /** A robot has claimed the winner key. */
   "winner",
-  /** A finished robot could not claim the winner key, or the winner could not write the file. */
+  /**
+   * A robot that has the whole secret could not claim the winner key, or the winner could not write
+   * the result file.
+   */
   "hindered",
-  /** The winner has written the file. */
+  /** The winner has written the result file. */
   "written",
   /** A message conflicted with the robot's state. */
   "invariant-violated",
@@ -69,15 +72,18 @@ export const EVENT_KINDS = [
 
 export type EventKind = (typeof EVENT_KINDS)[number];
 
-/** An event. Missing numbers mean 0 and missing strings mean "". `atMs` uses the local clock. */
+/**
+ * An event reported by a robot or host. Omitted numeric fields default to 0 and omitted string
+ * fields to "". `atMs` uses the local clock.
+ */
 export type HearsayEvent = Omit<hearsay.v1.Event.$Properties, "kind" | "robot" | "$unknowns"> & {
   kind: EventKind;
   robot: string;
 };
 
 /**
- * Maximum message IDs, peers and keys sampled per event: enough to trace a message while staying
- * readable.
+ * Maximum number of message IDs, peers and keys sampled per event. This is enough to trace a
+ * message while keeping events readable.
  */
 const SAMPLES_MAX = 16;
 

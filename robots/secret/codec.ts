@@ -11,8 +11,8 @@ import type { SecretSummary, SecretUpdate, Word } from "./secret_replica.ts";
 const { Summary, Update } = hearsay.v1;
 
 /**
- * Creates the codec for a secret of `wordCount` words. Decoding rejects data that does not fit that
- * size.
+ * Creates the codec for a secret of `wordCount` words. Decoding rejects data that is inconsistent
+ * with that word count.
  */
 export function secretCodec(wordCount: number): ReplicaCodec<SecretSummary, SecretUpdate> {
   return {
@@ -31,7 +31,7 @@ export function secretCodec(wordCount: number): ReplicaCodec<SecretSummary, Secr
   };
 }
 
-/** Encodes an update. Shares are stored in the same format. */
+/** Encodes an update. Each robot's initial share of the secret is stored in the same format. */
 export function encodeUpdate(update: SecretUpdate): Uint8Array {
   return Update.encode({ words: update as Word[] }).finish(true);
 }

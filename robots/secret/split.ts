@@ -7,7 +7,7 @@
 /** Maximum word size, well below the message limit. Longer words are split. */
 export const WORD_BYTES_MAX = 4096;
 
-/** Maximum chunk size. An update must fit at least one chunk. */
+/** Maximum chunk size, chosen so that at least one chunk fits in an update. */
 export const CHUNK_BYTES_MAX = 64 * 1024;
 
 /** Maximum number of words. A summary (one bit per word) and an update must fit in one message. */

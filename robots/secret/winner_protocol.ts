@@ -14,17 +14,17 @@ import type { RobotId } from "../engine/ids.ts";
 /** The value stored in the winner key. */
 export interface Claim {
   readonly claimant: RobotId;
-  /** The claimant's generation at the time of the claim. */
+  /** Generation number (start count) of the robot when it claimed the key. */
   readonly generation: number;
   /** Hex-encoded SHA-256 of the claimant's result. */
   readonly digest: string;
 }
 
-/** Result of a claim. */
+/** Result of an attempt to claim the winner key. */
 export type ClaimOutcome =
   /** This robot claimed the key first. */
   | "won"
-  /** An earlier generation of this robot holds the key, so this generation finishes publishing. */
+  /** This robot claimed the key before it restarted, so it resumes publishing the result. */
   | "resumed"
   /** Another robot claimed the key first. */
   | "lost";
@@ -43,7 +43,7 @@ export function resolveRejectedClaim(stored: Claim | undefined, claim: Claim): C
 /** The next action of a robot that is publishing its result. */
 export type PublishingStep = "claim" | "write" | "announce" | "rest";
 
-/** Tracks publishing progress for one generation of a robot. */
+/** Tracks a robot process's progress in publishing its result. */
 export class PublishingSteps {
   #step: PublishingStep = "claim";
   #holds = false;
@@ -53,12 +53,12 @@ export class PublishingSteps {
     return this.#step;
   }
 
-  /** Whether the robot held the winner key at its latest claim. */
+  /** Whether the robot's most recent attempt to claim the winner key succeeded. */
   get holds(): boolean {
     return this.#holds;
   }
 
-  /** Records the result of an initial or repeated claim. */
+  /** Records the result of an attempt to claim or reclaim the winner key. */
   claimed(outcome: ClaimOutcome): void {
     this.#holds = outcome !== "lost";
     if (!this.#holds) this.#step = "rest";
@@ -66,8 +66,8 @@ export class PublishingSteps {
   }
 
   /**
-   * Records that the write finished. A robot that lost the key while writing skips the
-   * announcement.
+   * Records that the result file was written. A robot that lost the winner key while writing does
+   * not announce the result.
    */
   wrote(): void {
     this.#written = this.#holds;

@@ -1,6 +1,6 @@
 /**
- * An in-memory disk. A simulation host keeps one per node, so the data survives simulated restarts.
- * Nodes without other storage get one that is lost on exit.
+ * An in-memory disk. The simulator keeps one per node, so the data survives simulated restarts. It
+ * is also the fallback for nodes with no storage configured, whose data is lost on exit.
  *
  * @module
  */

@@ -100,7 +100,8 @@ export class FileDisk implements Disk {
         appendFileSync(file, trailerOf(end));
         fdatasyncSync(file);
       } catch {
-        // All records are durable, so a full disk must not fail the close.
+        // Ignore the error: all records are already durable, so closing must succeed on a full
+        // disk.
       }
       this.#close(name);
     }

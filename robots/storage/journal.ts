@@ -111,7 +111,7 @@ class FileJournal implements Journal {
   #lastWrite: Promise<void> = Promise.resolve();
   #isClosed = false;
   #snapshot: Promise<void> | undefined;
-  /** Frame bodies appended since the current snapshot started. */
+  /** Encoded batches of records that were appended since the current snapshot started. */
   #sinceSnapshot: Uint8Array[] | undefined;
 
   constructor(path: string, opened: OpenFile, lock: Disposable) {
@@ -149,7 +149,7 @@ class FileJournal implements Journal {
     );
     try {
       await last;
-      // All records are durable, so a full disk must not fail the close.
+      // Ignore errors: all records are already durable, so closing must succeed on a full disk.
       await writeTrailer(this.#opened).catch(() => {});
     } finally {
       await this.#opened.file.close();
@@ -171,7 +171,8 @@ class FileJournal implements Journal {
       this.#lastWrite.then(
         () => writeFrame(this.#opened, end()),
         (error: unknown) => {
-          // Finish the batch anyway, because a running snapshot may still persist it.
+          // Finish the batch despite the error, because a snapshot in progress may still persist
+          // it.
           end();
           throw error;
         },
@@ -227,7 +228,7 @@ async function openFile(path: string): Promise<OpenFile> {
     const end = reader.end();
     const hasTrailer = reader.hasTrailerAt(end);
     if (!hasTrailer) await file.truncate(end);
-    // The last process may have written records without syncing them.
+    // The previous process may have written records without syncing them.
     await file.datasync();
     return { file, end, hasTrailer };
   } catch (error) {
@@ -257,7 +258,7 @@ async function writeTrailer({ file, end, hasTrailer }: OpenFile): Promise<void> 
 /** Writes `records` to a temporary file, which the caller then renames over the journal. */
 async function writeTemporary(path: string, records: Iterable<Uint8Array>): Promise<OpenFile> {
   await rm(temporaryPath(path), { force: true });
-  // Append mode avoids a gap after the trailer is truncated.
+  // Open in append mode, so that writes continue at the new end of the file after it is truncated.
   const file = await open(temporaryPath(path), "a+", FILE_MODE);
   try {
     let end = 0;

@@ -37,7 +37,7 @@ export const TRAILER_BYTES = 8;
  */
 export const FRAME_BYTES = 2 ** 20;
 
-/** Read size in bytes. Larger frames are read in one piece. */
+/** Number of bytes to read at a time. A frame larger than this is still read in one call. */
 const CHUNK_BYTES = 2 ** 18;
 
 /** Encodes a frame to be written at file offset `at`. */

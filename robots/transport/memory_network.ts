@@ -123,7 +123,8 @@ class Inbox {
   }
 
   /**
-   * Delivers the messages queued so far. New ones wait for the next turn, so that no robot starves.
+   * Delivers the messages queued so far. Newer messages wait for the next event loop turn, so that
+   * other robots are not starved.
    */
   #deliver(): void {
     const reader = this.#reader;

@@ -1,5 +1,5 @@
 /**
- * Helpers that create runs directly in the shared Redis and call CLI commands in-process.
+ * Helpers that create runs directly in the shared Redis server and call CLI commands in-process.
  *
  * @module
  */
@@ -121,7 +121,9 @@ export async function post(
   await redis.xadd(keys.inbox(to), "*", ...fields, "body", body);
 }
 
-/** Waits until in-process commands have polled the leases another `times` times. */
+/**
+ * Waits until the command under test has polled the leases the given number of additional times.
+ */
 export async function waitForLeasePolls(times: number): Promise<void> {
   const spy = vi.spyOn(Leases.prototype, "holders");
   await eventually(() => spy.mock.calls.length >= times);
@@ -135,7 +137,7 @@ export interface CommandResult {
   readonly stderr: string;
 }
 
-/** Runs `hearsay ARGS` in this process, using the shared Redis unless `--redis` is given. */
+/** Runs `hearsay ARGS` in this process, using the shared Redis server unless `--redis` is given. */
 export async function command(...args: string[]): Promise<CommandResult> {
   let stdout = "";
   let stderr = "";

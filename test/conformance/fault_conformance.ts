@@ -61,7 +61,8 @@ export function faultConformance(open: () => Promise<Harness>): void {
   }
 
   /**
-   * Waits for delivery and checks the message count, which is an upper bound on lossy transports.
+   * Waits for delivery and checks that `expected` messages arrived, or at most that many on a lossy
+   * transport.
    */
   async function expectCount(listener: Listener, expected: number): Promise<void> {
     if (harness.lossless) await eventually(() => listener.received.length >= expected);
@@ -93,7 +94,7 @@ export function faultConformance(open: () => Promise<Harness>): void {
     }
   });
 
-  test("delivers only sent messages under loss, duplication, delay and reordering", async () => {
+  test("never delivers a message that was not sent, despite loss, duplication, delay and reordering", async () => {
     const [a, b] = await pairUnder(
       { kind: "loss", rate: 0.2 },
       { kind: "duplicate", rate: 0.3, copies: 2 },
@@ -127,7 +128,7 @@ export function faultConformance(open: () => Promise<Harness>): void {
     );
   });
 
-  test("a cut rule blocks only one direction", async () => {
+  test("the 'cut' fault blocks traffic in only one direction", async () => {
     const [a, b] = await pairUnder({ kind: "cut", from: ["a"], to: ["b"] });
     await sendAll(a, b.id, numberedTexts("m", 20));
     await sendAll(b, a.id, numberedTexts("m", 20));
@@ -136,7 +137,7 @@ export function faultConformance(open: () => Promise<Harness>): void {
     expect(count("lost")).toBe(20);
   });
 
-  test("a partition blocks only traffic between groups and heals when the plan is cleared", async () => {
+  test("a partition blocks only traffic between groups and heals when the fault plan is cleared", async () => {
     const plan: FaultPlan = { rules: [{ kind: "partition", groups: [["a", "b"]] }] };
     const [a, b, c] = await Promise.all(["a", "b", "c"].map((name) => joinUnder(plan, name)));
     await sendAll(a!, b!.id, numberedTexts("m", 10));
@@ -187,7 +188,7 @@ export function faultConformance(open: () => Promise<Harness>): void {
     await expectCount(b, MESSAGES - count("lost"));
   });
 
-  test("replay redelivers a message and echo returns it to the sender", async () => {
+  test("the 'replay' fault redelivers a message and the 'echo' fault returns it to the sender", async () => {
     const [a, b] = await pairUnder({ kind: "replay", rate: 1, delayMs: 20 });
     await sendAll(a, b.id, numberedTexts("m", 20));
     await eventually(() => layers.get(a.id)!.heldCount === 0);
@@ -200,7 +201,7 @@ export function faultConformance(open: () => Promise<Harness>): void {
     expect(numberedTexts("e", 20)).toEqual(expect.arrayContaining(a.texts()));
   });
 
-  test("a halves rule splits the robots into two equal partitions", async () => {
+  test("the 'halves' fault partitions the robots into two groups of equal size", async () => {
     const names = ["a", "b", "c", "d"];
     const all = await Promise.all(
       names.map((name) => joinUnder({ rules: [{ kind: "halves" }] }, name)),
@@ -213,7 +214,7 @@ export function faultConformance(open: () => Promise<Harness>): void {
     for (const listener of all) await expectCount(listener, 5);
   });
 
-  test("garbage, blank and pad alter the received bytes but not the sender's buffer", async () => {
+  test("the 'garbage', 'blank' and 'pad' faults alter the received bytes but not the sender's buffer", async () => {
     const [a, b] = await pairUnder({ kind: "garbage", rate: 1 });
     const bytes = message("0123456789");
     for (const rule of [
@@ -231,7 +232,7 @@ export function faultConformance(open: () => Promise<Harness>): void {
     if (harness.lossless) expect(b.received.map(({ length }) => length)).toEqual([10, 10, 15]);
   });
 
-  test("a saturated inbox rejects messages and reports them only to onFault", async () => {
+  test("a simulated full inbox rejects messages and reports them only to the onFault callback", async () => {
     const [a, b] = await pairUnder({ kind: "saturate", rate: 0.5 });
     await sendAll(a, b.id, numberedTexts("m", MESSAGES));
     expect(count("rejected")).toBeGreaterThan(0);

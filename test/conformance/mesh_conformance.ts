@@ -62,7 +62,7 @@ export function meshConformance(open: () => Promise<Harness>): void {
       mesh.counter("visits").add();
     }
     await c.flush();
-    // Simulate a crash by blocking the leave announcement.
+    // Simulate a crash: partition the node first so that it cannot announce that it is leaving.
     c.partition(["a", "b"]);
     await c.close();
     await eventually(() => [a, b].every((mesh) => mesh.status().alive === 1));

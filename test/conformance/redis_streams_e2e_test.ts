@@ -10,10 +10,10 @@ import type { Harness } from "./harness.ts";
 import { transportConformance } from "./transport_conformance.ts";
 import { BOUNDED_MS } from "../support/eventually.ts";
 
-/** Inbox capacity: larger than a test burst, but quick to fill. */
+/** Inbox capacity. It holds the bursts that the tests send, but is small enough to fill quickly. */
 const INBOX_ENTRIES_MAX = 1100;
 
-/** Maximum messages per entry when packing is enabled. */
+/** Maximum number of messages per stream entry when packing is enabled. */
 const ENTRY_MESSAGES_MAX = 64;
 
 for (const packing of [true, false]) {

@@ -22,7 +22,7 @@ import type { Harness } from "./harness.ts";
 
 const ROBOTS = ["a", "b", "c"];
 const KEYS_EACH = 60;
-/** Small enough that the state needs several messages. */
+/** Message size limit, small enough that transferring the state takes several messages. */
 const MESSAGE_BYTES_MAX = 1024;
 const GOSSIP_MS = 5;
 
@@ -50,7 +50,7 @@ export function stateConformance(open: () => Promise<Harness>): void {
     await harness.dispose();
   });
 
-  /** Starts a robot with its own keys and one key that all robots write. */
+  /** Starts a robot that writes its own set of keys plus one key that all robots write. */
   async function join(name: string, strategy: StrategyName, plan: FaultPlan): Promise<KvMap> {
     const id = robotId(name);
     const state = new KvMap(name);
@@ -90,20 +90,23 @@ export function stateConformance(open: () => Promise<Harness>): void {
     [strategy, "loss, duplicates and delay", FAULTS] as const,
   ]);
 
-  test.each(cases)("replicas converge using %s with %s", async (strategy, _label, plan) => {
-    const states: KvMap[] = [];
-    for (const name of ROBOTS) states.push(await join(name, strategy, plan));
-    const ticking = setInterval(() => {
-      for (const driver of drivers) driver.tick();
-    }, GOSSIP_MS);
-    try {
-      await eventually(() => new Set(states.map(hexOf)).size === 1);
-      expect(states[0]!.size).toBe(ROBOTS.length * KEYS_EACH + 1);
-      expect(rejections).toEqual([]);
-    } finally {
-      clearInterval(ticking);
-    }
-  });
+  test.each(cases)(
+    "replicas converge using the %s strategy with %s",
+    async (strategy, _label, plan) => {
+      const states: KvMap[] = [];
+      for (const name of ROBOTS) states.push(await join(name, strategy, plan));
+      const ticking = setInterval(() => {
+        for (const driver of drivers) driver.tick();
+      }, GOSSIP_MS);
+      try {
+        await eventually(() => new Set(states.map(hexOf)).size === 1);
+        expect(states[0]!.size).toBe(ROBOTS.length * KEYS_EACH + 1);
+        expect(rejections).toEqual([]);
+      } finally {
+        clearInterval(ticking);
+      }
+    },
+  );
 }
 
 function hexOf(state: KvMap): string {

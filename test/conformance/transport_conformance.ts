@@ -1,6 +1,6 @@
 /**
- * The conformance suite for all transports. It runs directly, behind an inactive fault layer, and
- * under faults.
+ * The conformance suite for all transports. Each transport is tested on its own, wrapped in an
+ * inactive fault injection layer, and with faults injected.
  *
  * @module
  */
@@ -25,13 +25,17 @@ import { faultConformance } from "./fault_conformance.ts";
 import { meshConformance } from "./mesh_conformance.ts";
 import { stateConformance } from "./state_conformance.ts";
 
-/** A plan whose rule never fires but still exercises the full fault layer. */
-const NEVER: FaultPlan = { rules: [{ kind: "loss", rate: 0 }] };
+/**
+ * A fault plan whose rule never fires, but which still exercises the whole fault injection layer.
+ */
+const NEVER_FIRING_PLAN: FaultPlan = { rules: [{ kind: "loss", rate: 0 }] };
 
 /** Delay before resending a message that may have been lost. */
-const RESEND_MS = 200;
+const RESEND_DELAY_MS = 200;
 
-/** Messages per flood step, below the capacity of any outbox. */
+/**
+ * Number of messages sent at a time when flooding a robot. It is below the capacity of any outbox.
+ */
 const FLOOD_STEP = 256;
 
 /** Registers the suite for one transport. @param open Creates a fresh harness. */
@@ -41,10 +45,10 @@ export function transportConformance(name: string, open: () => Promise<Harness>)
     bareConformance(open);
   });
   describe(`${name}, without faults`, () => {
-    bareConformance(() => behindLayer(open, idle));
+    bareConformance(() => withFaultLayer(open, idle));
   });
   describe(`${name}, with faults that never fire`, () => {
-    bareConformance(() => behindLayer(open, NEVER));
+    bareConformance(() => withFaultLayer(open, NEVER_FIRING_PLAN));
   });
   describe(`${name}, under faults`, () => {
     faultConformance(open);
@@ -58,7 +62,7 @@ export function transportConformance(name: string, open: () => Promise<Harness>)
 }
 
 /** Opens a harness whose transports are wrapped in a fault layer with `plan`. */
-async function behindLayer(open: () => Promise<Harness>, plan: FaultPlan): Promise<Harness> {
+async function withFaultLayer(open: () => Promise<Harness>, plan: FaultPlan): Promise<Harness> {
   const harness = await open();
   return {
     transport: async (id) =>
@@ -84,7 +88,10 @@ function bareConformance(open: () => Promise<Harness>): void {
   });
   afterEach(() => harness.dispose());
 
-  /** Sends `bytes` from a and returns the received copy. Resends as needed on lossy transports. */
+  /**
+   * Sends `bytes` from robot `a` and returns the received copy. Resends as needed on lossy
+   * transports.
+   */
   async function deliver(bytes: Uint8Array, to: Listener = b): Promise<Uint8Array> {
     const before = to.received.length;
     await a.transport.send(to.id, bytes);
@@ -92,14 +99,14 @@ function bareConformance(open: () => Promise<Harness>): void {
       await eventually(() => to.received.length > before);
       return to.received[before]!;
     }
-    let resendAtMs = performance.now() + RESEND_MS;
+    let resendAtMs = performance.now() + RESEND_DELAY_MS;
     let at = before;
     await eventually(async () => {
       for (; at < to.received.length; at++) {
         if (Buffer.compare(to.received[at]!, bytes) === 0) return true;
       }
       if (performance.now() < resendAtMs) return false;
-      resendAtMs = performance.now() + RESEND_MS;
+      resendAtMs = performance.now() + RESEND_DELAY_MS;
       await a.transport.send(to.id, bytes);
       return false;
     });
@@ -115,7 +122,7 @@ function bareConformance(open: () => Promise<Harness>): void {
     }
   }
 
-  test("delivers the exact bytes, from one byte to the largest message", async () => {
+  test("delivers messages unchanged at sizes from one byte up to the limit", async () => {
     const random = seededRandom("bytes");
     for (const size of [1, 2, 255, 256, 1200, 65_536, MESSAGE_BYTES_MAX - 1, MESSAGE_BYTES_MAX]) {
       const bytes = Uint8Array.from({ length: size }, () => randomBelow(random, 256));
@@ -131,7 +138,7 @@ function bareConformance(open: () => Promise<Harness>): void {
     expect(b.texts()).toEqual(expectedMessages(harness, sent, b.texts()));
   });
 
-  test("delivers from several senders, in per-sender order if the transport is lossless", async () => {
+  test("delivers messages from several senders, preserving each sender's order if the transport is lossless", async () => {
     const senders = await Promise.all(["c", "d", "e", "f"].map((name) => join(harness, name)));
     await Promise.all(senders.map((sender) => sendAll(sender, b.id, numberedTexts(sender.id, 50))));
     await settle(b, 200);
@@ -197,10 +204,11 @@ function bareConformance(open: () => Promise<Harness>): void {
     expect(reasons.filter((reason) => !(reason instanceof TransportClosedError))).toEqual([]);
   });
 
-  test("stops delivering after close() and, if lossless, delivers the backlog after a restart", async () => {
+  test("stops delivering after close(), and a lossless transport delivers the backlog after a restart", async () => {
     await b.transport.close();
     await sendAll(a, b.id, numberedTexts("m", 20));
-    // Wait for a later message to another robot, so that any premature delivery has happened.
+    // Wait for a later message to reach another robot, so that an incorrect delivery to the closed
+    // transport would have happened by now.
     await deliver(message("elsewhere"), await join(harness, "c"));
     const firstGeneration = b;
     b = await join(harness, "b");

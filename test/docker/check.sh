@@ -22,7 +22,7 @@ eventually() { # Retries a command until it succeeds.
 }
 hearstep() { compose exec -T robot hearstep "$@"; }
 results() { # Counts the result files that contain the secret.
-  compose exec -T robot sh -c 'cat /data/demo-*/secret.txt | grep -c "that is the whole trick, and it is enough."'
+  compose exec -T robot sh -c 'cat /data/demo-*/secret.txt | grep -c "gossip is enough to reconstruct the secret."'
 }
 has_restarted() { hearstep status demo --json | grep -Eq "\"robot\":\"$1\"[^}]*\"generation\":([2-9]|1[0-9])"; }
 win() { # Runs `up` and expects a winner. $1 names the step.

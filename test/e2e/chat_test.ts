@@ -21,7 +21,7 @@ describe.skipIf(noPseudoTerminal())(`hearsay chat on terminals (${noPseudoTermin
     ]);
     for (const person of [alice, bob]) {
       person.type("/faults loss 0.3 duplicate 0.2");
-      await person.waitFor("drop 30 % of messages");
+      await person.waitFor("drop 30% of messages");
     }
     alice.type("question 1");
     await bob.waitFor("question 1");

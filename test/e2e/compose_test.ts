@@ -61,7 +61,7 @@ describe("docker-compose.yml", () => {
     }
   });
 
-  it("configures as many slots as robot containers", () => {
+  it("configures the run with as many robots as there are robot containers", () => {
     expect(services.coordinator.environment!["HEARSAY_ROBOTS"]).toBe(services.robot.scale);
   });
 
@@ -129,7 +129,7 @@ test("the services' commands reconstruct the secret in two consecutive runs", as
     const written = await readFile(result.file);
     expect(createHash("sha256").update(written).digest("hex")).toBe(config.secret.sha256);
   }
-  // A slow robot may start after the run is won, so not all of them join.
+  // A slow robot may start after another has already won, so some robots may never join.
   const slots = ended.map(({ stderr }) => [
     ...stderr.matchAll(/"robot":"(r\d+)","generation":1}/g),
   ]);

@@ -7,7 +7,7 @@ import { openWatched, startChromium } from "../../tools/chromium.ts";
 import { eventually } from "../support/eventually.ts";
 import { tempDirectory, hearsay, onSharedRedis, startHearsay } from "../support/hearsay.ts";
 
-it("page controls partition, heal, kill, revive and set the loss rate", async () => {
+it("the web page's controls create and heal partitions, kill and revive robots, and set the loss rate", async () => {
   const dir = tempDirectory();
   const at = onSharedRedis("control", dir);
   const flags = "--robots 4 --quiet-ms 600000 --loss 0 --duplicate 0 --delay-ms 0 --json --control";
@@ -42,8 +42,8 @@ it("page controls partition, heal, kill, revive and set the loss rate", async ()
     await page.evaluate(
       'const loss = document.querySelector("#loss"); loss.value = 30; loss.dispatchEvent(new Event("change"))',
     );
-    await waitForText("#loss-shown", "30 %");
-    await eventually(async () => (await faults()) === "drop 30 % of messages\n");
+    await waitForText("#loss-shown", "30%");
+    await eventually(async () => (await faults()) === "drop 30% of messages\n");
     expect(await page.textContent("#command-error")).toBe("");
 
     await hearsay(["stop", "control", ...at.slice(2)]);

@@ -1,4 +1,4 @@
-/** Tests the main job under Deno, installed from its official npm package. */
+/** Tests `hearsay run` under Deno, which is installed from its official npm package. */
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 

@@ -1,6 +1,6 @@
 /**
- * Tests runs on a restricted external Redis: they either succeed or fail early with a one-line
- * reason.
+ * Tests that a run on a restricted external Redis server either succeeds or fails early with a
+ * one-line error.
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -17,10 +17,10 @@ import { eventually } from "../support/eventually.ts";
 import { tempDirectory, hearsay, type Running, startHearsay } from "../support/hearsay.ts";
 import { freshRun, startRedis } from "../support/redis.ts";
 
-const TEST_MS_MAX = 120_000;
+const TEST_TIMEOUT_MS = 120_000;
 
-/** Run timeout, much longer than it should take to detect a rejection. */
-const LIMIT_MS = 90_000;
+/** Run timeout, much longer than it should take to detect that Redis is rejecting requests. */
+const RUN_TIMEOUT_MS = 90_000;
 
 /** Sends one command to the server on a new connection. */
 async function sendCommand(
@@ -45,23 +45,23 @@ const args = (url: string, ...more: string[]): string[] => {
     "--robots",
     "3",
     "--timeout-ms",
-    `${LIMIT_MS}`,
+    `${RUN_TIMEOUT_MS}`,
     ...more,
   ];
 };
 
 /** Starts a run and waits until its robots have converged and are in their quiet period. */
 async function waitingRun(url: string): Promise<Running> {
-  const running = startHearsay(args(url, "--quiet-ms", `${LIMIT_MS}`));
+  const running = startHearsay(args(url, "--quiet-ms", `${RUN_TIMEOUT_MS}`));
   await eventually(() => running.stdout().includes("3 of 3 robots know every word"));
   return running;
 }
 
 test(
-  "a run succeeds with exactly the declared connections and permissions",
-  { timeout: TEST_MS_MAX },
+  "a run succeeds when Redis allows only the connections and permissions that it is declared to need",
+  { timeout: TEST_TIMEOUT_MS },
   async () => {
-    // Four for the run, eight for its host, two for each robot.
+    // Allow four connections for the coordinator, eight for its host and two for each robot.
     const extraArgs = ["--maxclients", "18", "--maxmemory", "1gb"];
     const server = await startRedis({
       extraArgs: [...extraArgs, "--maxmemory-policy", "allkeys-lru"],
@@ -106,7 +106,7 @@ test.each<[string, [string, ...string[]], RegExp]>([
   ["the Redis user is deleted", ["ACL", "DELUSER", "eve"], /invalid user name or password/],
 ])(
   "an active run fails well before its timeout when %s",
-  { timeout: TEST_MS_MAX },
+  { timeout: TEST_TIMEOUT_MS },
   async (_, command, reason) => {
     const server = await startRedis();
     await sendCommand(server, "ACL", "SETUSER", "eve", "on", ">hunter2", "~*", "+@all");
@@ -114,7 +114,7 @@ test.each<[string, [string, ...string[]], RegExp]>([
     const beforeMs = performance.now();
     await sendCommand(server, ...command);
     const { code, stderr } = await running.finished;
-    expect(performance.now() - beforeMs).toBeLessThan(LIMIT_MS / 2);
+    expect(performance.now() - beforeMs).toBeLessThan(RUN_TIMEOUT_MS / 2);
     expect(code).toBe(1);
     expect(stderr.trim().split("\n").at(-1)).toMatch(reason);
   },

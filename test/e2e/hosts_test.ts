@@ -26,13 +26,13 @@ const linux = process.platform === "linux";
 /**
  * Prevents the winner from finishing until the plan is cleared with {@linkcode RunStore.setFaults}.
  */
-const UNFINISHED: FaultPlan = { rules: [{ kind: "write-error", rate: 1 }] };
+const BLOCK_WRITES_PLAN: FaultPlan = { rules: [{ kind: "write-error", rate: 1 }] };
 
 /** Starts a run that hosts can join and that cannot finish until its faults are cleared. */
 async function startRun(...more: string[]) {
   const [run, directory] = [freshRun(), tempDirectory()];
   const plan = join(directory, "plan.json");
-  await writeFile(plan, JSON.stringify(UNFINISHED));
+  await writeFile(plan, JSON.stringify(BLOCK_WRITES_PLAN));
   const args = ["--faults", plan, "--quiet-ms", "300", "--json", ...more];
   const coordinator = startHearsay(["run", ...onSharedRedis(run, directory), ...args]);
   const redis = connect(redisUrl);
@@ -46,25 +46,28 @@ async function startRun(...more: string[]) {
     return { dir, ...startHearsay(["host", run, ...where], { env }) };
   };
   /** Lists the robots running on a host. */
-  const on = async (host: string): Promise<RobotId[]> =>
+  const robotsOn = async (host: string): Promise<RobotId[]> =>
     [...(await store.roster())].flatMap(([robot, entry]) =>
       entry.host === host && entry.state === "running" ? [robot] : [],
     );
-  return { run, coordinator, store, startHost, on };
+  return { run, coordinator, store, startHost, on: robotsOn };
 }
 
-test("hosts split the robots and take over from a paused host, whose stale robots exit", async () => {
-  const { run, coordinator, store, startHost, on } = await startRun(
-    "--hosted",
-    "0",
-    "--robots",
-    "6",
-  );
+test("hosts divide the robots among themselves and take over from a paused host, whose superseded robots exit", async () => {
+  const {
+    run,
+    coordinator,
+    store,
+    startHost,
+    on: robotsOn,
+  } = await startRun("--hosted", "0", "--robots", "6");
   const [earth, mars] = [startHost("earth", 6), startHost("mars", 6)];
-  // The first host takes all robots and then hands half of them over.
-  await eventually(async () => (await on("earth")).length === 3 && (await on("mars")).length === 3);
+  // The first host starts all robots and then moves half of them to the second host.
+  await eventually(
+    async () => (await robotsOn("earth")).length === 3 && (await robotsOn("mars")).length === 3,
+  );
   earth.process.kill("SIGSTOP");
-  await eventually(async () => (await on("mars")).length === 6);
+  await eventually(async () => (await robotsOn("mars")).length === 6);
   if (linux) await eventually(async () => (await robotProcessesOf(run)).length === 6);
   await store.setFaults({ rules: [] });
   const done = await coordinator.finished;
@@ -78,18 +81,19 @@ test("hosts split the robots and take over from a paused host, whose stale robot
 });
 
 test("a run succeeds when host clocks are ten minutes ahead or behind", async () => {
-  const { run, coordinator, store, startHost, on } = await startRun(
-    "--hosted",
-    "2",
-    "--robots",
-    "6",
-  );
+  const {
+    run,
+    coordinator,
+    store,
+    startHost,
+    on: robotsOn,
+  } = await startRun("--hosted", "2", "--robots", "6");
   const hosts = { pluto: -600_000, charon: 600_000 };
   for (const [name, skewMs] of Object.entries(hosts)) startHost(name, 2, skewedClock(skewMs));
   for (const name of Object.keys(hosts)) {
-    await eventually(async () => (await on(name)).length === 2);
+    await eventually(async () => (await robotsOn(name)).length === 2);
     // A killed robot must restart promptly, on any host.
-    const [victim] = await on(name);
+    const [victim] = await robotsOn(name);
     const { generation } = (await store.rosterEntry(victim!))!;
     await sendControl(store.redis, store.keys, { command: "kill", robot: victim! });
     await eventually(async () => {
@@ -119,16 +123,17 @@ async function statusOf(run: string): Promise<RunStatus> {
 }
 
 test("a run finishes on the remaining host after the coordinator is killed", async () => {
-  const { run, coordinator, store, startHost, on } = await startRun(
-    "--hosted",
-    "2",
-    "--robots",
-    "4",
-  );
+  const {
+    run,
+    coordinator,
+    store,
+    startHost,
+    on: robotsOn,
+  } = await startRun("--hosted", "2", "--robots", "4");
   const venus = startHost("venus", 4);
-  await eventually(async () => (await on("venus")).length === 2);
+  await eventually(async () => (await robotsOn("venus")).length === 2);
   coordinator.process.kill("SIGKILL");
-  await eventually(async () => (await on("venus")).length === 4);
+  await eventually(async () => (await robotsOn("venus")).length === 4);
   await store.setFaults({ rules: [] });
   expect((await venus.finished).code).toBe(0);
   const { config, state } = (await store.describe())!;

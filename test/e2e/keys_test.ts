@@ -6,7 +6,7 @@ import { BOUNDED_MS, eventually } from "../support/eventually.ts";
 import { tempDirectory, hearsay, startHearsay } from "../support/hearsay.ts";
 import { freshRun, startRedis } from "../support/redis.ts";
 
-test("a run creates the documented keys, and clean removes them all", async () => {
+test("a run creates the documented Redis keys, and `hearsay clean` removes them all", async () => {
   const { url } = await startRedis();
   const run = freshRun();
   const redis = connect(url);

@@ -22,7 +22,7 @@ import { freshRun, redisUrl } from "../support/redis.ts";
 const linux = process.platform === "linux";
 const sha256 = (bytes: Uint8Array): string => createHash("sha256").update(bytes).digest("hex");
 
-test("killing a robot every 200 ms still yields one winner, the correct file and no orphans", async () => {
+test("killing a robot every 200 ms still yields one winner, the correct file and no orphan processes", async () => {
   const run = freshRun();
   const dir = tempDirectory();
   const file = join(import.meta.dirname, "../../LICENSE");
@@ -51,7 +51,7 @@ test("warns but still runs when --kill-every-ms is too short", async () => {
 });
 
 test.runIf(linux)(
-  "robots and the private Redis exit when the coordinator is killed with SIGKILL",
+  "robots and the private Redis server exit when the coordinator is killed with SIGKILL",
   async () => {
     const run = freshRun();
     const dir = tempDirectory();
@@ -71,7 +71,7 @@ test.runIf(linux)(
   },
 );
 
-test("a winner that crashed after claiming writes the file in its next generation", async () => {
+test("a robot that crashed after claiming the winner key writes the result file when it restarts", async () => {
   const run = freshRun();
   const dir = tempDirectory();
   const running = startHearsay([
@@ -83,7 +83,8 @@ test("a winner that crashed after claiming writes the file in its next generatio
     "2500",
     "--json",
   ]);
-  // Simulate an earlier generation of r2 that claimed and then crashed before writing.
+  // Simulate an earlier process of r2 that claimed the winner key and crashed before writing the
+  // file.
   const redis = connect(redisUrl);
   await eventually(() => redis.status === "ready");
   const store = new RunStore(redis, run);

@@ -12,12 +12,12 @@ import { runs } from "../support/runs.ts";
 
 const PROGRAM = join(import.meta.dirname, "../support/mesh_counter.ts");
 
-/** Runs a counting node and tracks its writes across restarts. */
+/** Runs a node that writes an increasing counter, and tracks its writes across restarts. */
 class Counter {
   readonly #options: MeshOptions;
   /** Number of writes attempted. */
   attempted = 0;
-  /** The last number that was acknowledged. */
+  /** The last counter value whose write was acknowledged. */
   acknowledged = 0;
   /** Number of acknowledged writes that were missing after a restart. */
   lost = 0;

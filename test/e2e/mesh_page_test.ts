@@ -105,7 +105,7 @@ test("presence.mjs lists users across servers and removes those of a crashed ser
   await waitFor(async () => expect(bob.names).toEqual(["bob"]));
 });
 
-test("bridge.mjs copies a prefix between two meshes, including deletions made while it was down", async () => {
+test("bridge.mjs syncs the keys under a prefix between two meshes, including deletions made while it was down", async () => {
   const [office, shop] = (await Promise.all(
     ["office", "shop"].map((id) => Mesh.open({ id, keys: [`the key of the ${id}`] })),
   )) as [Mesh, Mesh];

@@ -71,9 +71,10 @@ test("five nodes converge without lost writes after random writes and partitions
 });
 
 /**
- * Randomly writes and deletes private and shared keys, with occasional partitions.
+ * Randomly writes and deletes both shared keys and keys that only this node uses, with occasional
+ * partitions.
  *
- * @returns The expected final values of the node's private keys.
+ * @returns The expected final values of the keys that only this node uses.
  */
 async function writeUntil(
   endMs: number,

@@ -50,7 +50,7 @@ async function openStore(run: RunName): Promise<RunStore> {
   return store;
 }
 
-/** Returns the run's store once all four robots are in the roster. */
+/** Returns the run's store once all four robots have registered. */
 async function storeOf(run: RunName): Promise<RunStore> {
   const store = await openStore(run);
   await eventually(async () => (await store.roster()).size === 4);
@@ -78,13 +78,15 @@ async function end({ run, dir, running }: Awaited<ReturnType<typeof startRun>>) 
   return { result, events, fired: Object.values(record.fired as Record<string, number>) };
 }
 
-/** When process faults end. */
+/** Time at which process faults stop being injected. */
 const PROCESS_FAULTS_END_MS = 6500;
-/** When partitions end. Robots then converge, but their claims still fail. */
+/**
+ * Time at which partitions heal. The robots then converge, but still cannot claim the winner key.
+ */
 const PARTITIONS_END_MS = PROCESS_FAULTS_END_MS + 1000;
-/** When claims start to reach the store. */
+/** Time from which requests to claim the winner key reach Redis. */
 const CLAIM_MS = PARTITIONS_END_MS + 3000;
-/** When file writes start to succeed. */
+/** Time from which writing the result file succeeds. */
 const WRITE_MS = CLAIM_MS + 2500;
 
 /** One rule of each kind. Partition rules are staggered so that each gets a chance to fire. */
@@ -108,8 +110,8 @@ const EVERY_KIND: readonly Rule[] = [
   { kind: "blank", rate: 0.05, bytes: 4 },
   { kind: "garbage", rate: 0.05 },
   { kind: "saturate", rate: 0.05 },
-  // Partition after the crashes end, because this rule affects few links and could otherwise never
-  // fire.
+  // Start this partition after the crashes end. It affects only a few links, so it might never drop
+  // a message while robots are down.
   {
     kind: "partition",
     groups: [["r1"]],
@@ -185,7 +187,7 @@ test("every kind of fault rule fires in a real run, and the result is correct", 
   expect([...left]).toEqual([]);
 });
 
-test("a winner that crashes during its claim and its write finishes after restarting", async () => {
+test("a winner that crashes while claiming the winner key and again while writing the file finishes after restarting", async () => {
   const run = await startRun([
     { kind: "crash-at-claim", times: 1 },
     { kind: "crash-at-write", times: 1 },
@@ -200,7 +202,7 @@ test("a winner that crashes during its claim and its write finishes after restar
   await sawPartialFile;
   expect(fired).toEqual([1, 1]);
   const [atClaim, atWrite] = events.filter(({ kind }) => kind === "faulted");
-  // The claim persists, so no other robot can win.
+  // The winner key stays set across the crashes, so no other robot can win.
   expect(result).toMatchObject({ winner: atClaim!.robot, claims: 1, restarts: 2 });
   expect(atWrite).toMatchObject({
     robot: atClaim!.robot,
@@ -209,7 +211,7 @@ test("a winner that crashes during its claim and its write finishes after restar
   expect(partialFiles).toEqual([expect.stringContaining(`.secret.txt.${atWrite!.robot}.`)]);
 });
 
-test("crash-amnesia permanently deletes shares but never the last copy of a word", async () => {
+test("a crash-amnesia rule permanently deletes shares of the secret but never the last copy of a word", async () => {
   // Block the winner's write until every robot has crashed several times.
   const run = await startRun([
     { kind: "crash-amnesia", everyMs: 250, downMs: 50, untilMs: 4000 },
@@ -257,8 +259,8 @@ test("a store outage delays the winner, and backward clock jumps do not prevent 
 });
 
 /**
- * Returns rules that start a one-minute pause soon: of 60 once-a-minute rules, one fires within
- * about a second.
+ * Returns rules that pause `robot` for one minute almost immediately. Each of the 60 rules fires
+ * about once a minute, so the first fires within about a second.
  */
 function longPauses(robot: string): Rule[] {
   const pause = { kind: "pause", everyMs: 60_000, forMs: 60_000, robots: [robot] } as const;
@@ -266,7 +268,7 @@ function longPauses(robot: string): Rule[] {
 }
 
 test.runIf(linux)(
-  "a plan set mid-run pauses and kills robots, and replacing it resumes them",
+  "a fault plan set during a run pauses and kills robots, and replacing the plan resumes them",
   async () => {
     const waiting: Rule = { kind: "write-error", rate: 1 };
     const started = await startRun([waiting]);

@@ -11,7 +11,7 @@ import { BOUNDED_MS, eventually } from "../support/eventually.ts";
 import { tempDirectory, resultOf, type Running, startHearsay } from "../support/hearsay.ts";
 import { freshRun, startRedis } from "../support/redis.ts";
 
-/** Starts a run that lasts about 8 s on a dedicated Redis. */
+/** Starts a run that lasts about 8 s on a dedicated Redis server. */
 async function startRun(run: RunName): Promise<{ server: PrivateServer; running: Running }> {
   const server = await startRedis();
   const args = ["--robots", "6", "--quiet-ms", "8000", "--redis", server.url, "--json"];
@@ -69,7 +69,7 @@ test("a run survives five rounds of CLIENT KILL on all connections", async () =>
   await expectSuccess(running);
 });
 
-test("a run survives a 5 s Redis pause right after the shares are distributed", async () => {
+test("a run survives a 5 s Redis pause right after the secret is distributed", async () => {
   const run = freshRun();
   const server = await startRedis();
   const redis = connect(server.url);

@@ -8,7 +8,7 @@ import { pluralize, formatThousands } from "../../robots/engine/format.ts";
 import { eventually } from "../support/eventually.ts";
 import { tempDirectory, onSharedRedis, resultOf, startHearsay } from "../support/hearsay.ts";
 
-it("the live page and the report match the result of a run with loss, a partition and kills", async () => {
+it("the live page and the report match the result of a run with message loss, a partition and killed robots", async () => {
   const dir = tempDirectory();
   const groups = [["r1", "r2", "r3"]];
   const plan = { rules: [{ kind: "partition", groups, afterMs: 0, untilMs: 3000 }] };

@@ -20,7 +20,7 @@ import {
 const sha256 = (bytes: Uint8Array): string => createHash("sha256").update(bytes).digest("hex");
 
 describe("hearsay run", () => {
-  test("starts a private Redis, reconstructs the secret and writes the results directory", async () => {
+  test("starts a private Redis server, reconstructs the secret and writes the results directory", async () => {
     const dir = tempDirectory();
     const done = await hearsay(["run", "--dir", dir, "--run", "alone", "--quiet-ms", "300"]);
     expect(done.stderr).not.toMatch(/at .*\.ts/);

@@ -1,6 +1,6 @@
 /**
- * Tests that acknowledged scores survive SIGKILL, and the warning about unauthenticated public
- * addresses.
+ * Tests that acknowledged scores survive SIGKILL and that the server warns when it listens on a
+ * public address without authentication.
  */
 import { expect, test } from "vitest";
 

@@ -115,7 +115,7 @@ describe("runtime errors exit with code 1", () => {
     expect(done.stderr).not.toMatch(/wrong-guess/);
   });
 
-  test("rejects a Redis older than 6.2", async () => {
+  test("rejects a Redis server older than 6.2", async () => {
     // Redis 5 does not support HELLO either.
     const info = "redis_version:5.0.7\r\n";
     const server = createServer((socket) => {
@@ -170,17 +170,17 @@ describe("runtime errors exit with code 1", () => {
     const quick = ["--robots", "2", "--quiet-ms", "0"];
     const args = ["run", ...onSharedRedis(run, directory), ...quick];
     expect((await hearsay(args)).code).toBe(0);
-    const onDisk = await hearsay(args);
-    expect(onDisk.code).toBe(1);
-    expectOneLine(onDisk, /cannot start: the run name is in use .*choose another/);
+    const diskConflict = await hearsay(args);
+    expect(diskConflict.code).toBe(1);
+    expectOneLine(diskConflict, /cannot start: the run name is in use .*choose another/);
     const elsewhere = tempDirectory();
-    const inRedis = await hearsay(["run", ...onSharedRedis(run, elsewhere), ...quick]);
-    expect(inRedis.code).toBe(1);
-    expectOneLine(inRedis, /run name is in use \(.* exists in Redis.*hearsay clean/);
+    const redisConflict = await hearsay(["run", ...onSharedRedis(run, elsewhere), ...quick]);
+    expect(redisConflict.code).toBe(1);
+    expectOneLine(redisConflict, /run name is in use \(.* exists in Redis.*hearsay clean/);
     expect(await readdir(elsewhere)).toEqual([]);
   });
 
-  test("host fails when the run does not exist", async () => {
+  test("`hearsay host` fails when the run does not exist", async () => {
     await mkdir(tempDirectory(), { recursive: true });
     const done = await hearsay(["host", freshRun(), "--redis", redisUrl]);
     expect(done.code).toBe(1);

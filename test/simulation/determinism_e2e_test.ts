@@ -22,7 +22,7 @@ const SEEDS = Number(process.env["HEARSAY_SEEDS"] ?? runs(60, 300));
 /** Long enough for 10,000 seeds on a busy machine. */
 const TIMEOUT_MS = 600_000;
 
-/** Enough for hashes of 10,000 seeds, 19 bytes each. */
+/** Output buffer size, large enough for 10,000 hashes of 19 bytes each. */
 const OUTPUT_BYTES_MAX = 16 * 1024 * 1024;
 
 const PROGRAM = fileURLToPath(new URL("print_hashes.ts", import.meta.url));
@@ -73,7 +73,7 @@ describe("trace hash", () => {
   );
 
   test(
-    "is unchanged when every message is encoded",
+    "is unchanged when every message is serialized",
     () => {
       expect(firstMismatch(hashesOf(SEEDS, { wire: true }))).toBeUndefined();
     },

@@ -32,8 +32,8 @@ export interface MutantResult {
   readonly elapsedMs: number;
   readonly shrunk?: ShrunkScenario;
   /**
-   * Number of events in the shrunk run, such as ticks, deliveries and crashes, excluding their
-   * immediate effects.
+   * Number of events (such as ticks, deliveries and crashes) in the shrunk run. Steps caused
+   * directly by an event, such as sending a message, are not counted.
    */
   readonly events?: number;
 }

@@ -15,11 +15,14 @@ import type { MutantResult, MutantTask } from "./mutant_runner.ts";
 import { MutantLoader } from "./mutant_loader.ts";
 import { scenarioOfSeed } from "./series.ts";
 
-/** Checker name reported if encoding every message changes the trace. */
+/** Checker name to report if a run produces a different trace when its messages are serialized. */
 const SAME_BY_WIRE = "same_by_wire";
 
 const loader = new MutantLoader();
-/** Shared by all runs, because allocating a wheel takes longer than a small run. */
+/**
+ * All runs share one timing wheel, because allocating it takes longer than simulating a small
+ * scenario.
+ */
 const wheel = new TimingWheel();
 
 parentPort!.on("message", (task: MutantTask) => {
@@ -35,7 +38,7 @@ async function testMutant({
 }: MutantTask): Promise<MutantResult> {
   const startMs = performance.now();
   const simulate = await loader.load(name, edits);
-  const run = wire ? onTheWire(simulate) : inMemory(simulate);
+  const run = wire ? withSerialization(simulate) : inMemory(simulate);
   for (let seed = 1; seed <= seeds; seed++) {
     const scenario = scenarioOfSeed(seed);
     const [violation] = trial(scenario, run).violations;
@@ -53,8 +56,11 @@ function inMemory(simulate: Simulate): Simulate {
   return (scenario, options) => simulate(scenario, { wheel, ...options });
 }
 
-/** Wraps a simulator to encode every message and require the same trace as without encoding. */
-function onTheWire(simulate: Simulate): Simulate {
+/**
+ * Wraps a simulator so that it serializes every message and checks that doing so does not change
+ * the trace.
+ */
+function withSerialization(simulate: Simulate): Simulate {
   return (scenario, options) => {
     const outcome = simulate(scenario, { wheel, ...options, wire: true });
     if (outcome.violations.length > 0) return outcome;
@@ -86,8 +92,8 @@ const DERIVED_STEPS: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Returns whether a step counts as an event. Initial starts and immediate effects of other steps do
- * not.
+ * Returns whether a step counts as a separate event. Robot starts at time 0 and steps caused
+ * directly by another step are not counted.
  */
 function isEvent({ kind, atMs }: SimulationStep): boolean {
   if (kind === "generation-started") return atMs > 0;

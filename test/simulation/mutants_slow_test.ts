@@ -13,11 +13,14 @@ import { runs } from "../support/runs.ts";
 /** Most mutants are caught within ten seeds; the hardest need a few hundred. */
 const SEEDS = 400;
 
-/** Unmutated code never fails early, so use fewer seeds by default. */
+/**
+ * Unmutated code runs every seed instead of stopping at a failure, so it gets fewer seeds by
+ * default to save time.
+ */
 const BASELINE_SEEDS = runs(60, SEEDS);
 
 /** Sampling interval: only every nth mutant is tested. */
-const EVERY = runs(6, 1);
+const SAMPLE_INTERVAL = runs(6, 1);
 
 /** Minimum fraction of mutants that must be caught. */
 const CAUGHT_MIN = 0.99;
@@ -39,7 +42,7 @@ describe("mutant list", () => {
     expect(new Set(MUTANTS.map(({ name }) => name)).size).toBe(MUTANTS.length);
   });
 
-  test("matches each mutant's find text exactly once in the source", () => {
+  test("contains only mutants whose search string occurs exactly once in the source file", () => {
     for (const mutant of MUTANTS) {
       expect(mutant.replace, mutant.name).not.toBe(mutant.find);
       for (const edit of editsOf(mutant)) {
@@ -48,7 +51,7 @@ describe("mutant list", () => {
     }
   });
 
-  test("rejects an edit whose find text is missing or ambiguous", () => {
+  test("rejects an edit whose search string is missing or occurs more than once", () => {
     const edit = { file: "a.ts", find: "x", replace: "y" };
     expect(applyEdit("1 x 2", edit)).toBe("1 y 2");
     expect(() => applyEdit("x x", edit)).toThrow("a.ts: expected 1 match, got 2");
@@ -57,7 +60,7 @@ describe("mutant list", () => {
 });
 
 describe("mutation testing", () => {
-  test("finds no violation in unmutated code under any setup or with encoding", async () => {
+  test("finds no violation in unmutated code, with any simulator setup or with message serialization enabled", async () => {
     const setups = Object.entries(SETUPS).map(([name, edits]) => ({ name, edits, wire: false }));
     const wire = { name: "wire", edits: [], wire: true };
     const found = await runMutants([wire, ...setups], { seeds: BASELINE_SEEDS, jobs: JOBS });
@@ -67,7 +70,7 @@ describe("mutation testing", () => {
   });
 
   test("catches at least 99% of mutants", async () => {
-    const sample = MUTANTS.filter((_, at) => at % EVERY === 0);
+    const sample = MUTANTS.filter((_, at) => at % SAMPLE_INTERVAL === 0);
     const tasks = sample.map((mutant) => taskOf(mutant, editsOf(mutant)));
     const found = await runMutants(tasks, { seeds: SEEDS, jobs: JOBS });
     const survivors = found.filter(({ checker }) => checker === undefined);

@@ -1,7 +1,7 @@
 /**
- * Swarm scenarios for mutation and determinism tests, cycling through several sizes. Word counts
- * sit at the bitset's block boundaries (32, 64 and above), and one secret is too large for a single
- * update.
+ * Random scenarios for the mutation and determinism tests, cycling through several cluster and
+ * secret sizes. Word counts lie at the bitset's block boundaries (32, 64 and above), and one secret
+ * is too large for a single update.
  *
  * @module
  */
@@ -11,7 +11,9 @@ import { type Adjustable, swarmScenario } from "../../coordinator/simulator/worl
 interface Base {
   readonly robots: number;
   readonly words: number;
-  /** If set, the swarm does not randomize the number of copies. */
+  /**
+   * Number of robots that start with each word. If omitted, it is chosen at random for each seed.
+   */
   readonly copies?: number;
 }
 

@@ -97,7 +97,10 @@ const anyChange: fc.Arbitrary<MessageRule> = fc.oneof(
   scoped("garbage", anyScope, rate),
 );
 
-/** Rules whose firings do not depend on when their window starts: all except throttle. */
+/**
+ * Rules that affect the same messages regardless of when their time window starts. Only `throttle`
+ * is excluded.
+ */
 export const anyWindowIndependentRule = fc.oneof(anyDrop, anyDelay, anyChange);
 
 export const anyRule: fc.Arbitrary<MessageRule | PartitionRule> = fc.oneof(

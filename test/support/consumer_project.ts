@@ -25,7 +25,7 @@ const INHERITED_VARIABLES =
   /^(npm_(?!config_registry)|HEARSAY_|REDIS_URL$|VITEST|NODE_OPTIONS$|FORCE_COLOR$)/;
 
 /** Timeout for one command. */
-const RUN_MS_MAX = 300_000;
+const COMMAND_TIMEOUT_MS = 300_000;
 
 export interface CommandResult {
   readonly code: number;
@@ -97,7 +97,7 @@ export class ConsumerProject {
 
   /** Runs a program. A nonzero exit code is returned, not thrown. */
   async run(command: string, ...args: string[]): Promise<CommandResult> {
-    const options = { cwd: this.directory, env: cleanEnv(this.#bin), timeout: RUN_MS_MAX };
+    const options = { cwd: this.directory, env: cleanEnv(this.#bin), timeout: COMMAND_TIMEOUT_MS };
     try {
       const { stdout, stderr } = await promisify(execFile)(command, args, options);
       return { code: 0, stdout, stderr };
@@ -109,7 +109,8 @@ export class ConsumerProject {
   }
 
   /**
-   * Starts `node ARGS` until the test finishes. Returns a function that reads the output so far.
+   * Starts `node ARGS` and stops it when the test finishes. Returns a function that reads the
+   * output so far.
    */
   start(args: readonly string[], env: Record<string, string> = {}): () => string {
     const options = { cwd: this.directory, env: { ...cleanEnv(this.#bin), ...env } };

@@ -38,10 +38,13 @@ export interface History<S> {
   readonly steps: readonly Step<S>[];
 }
 
-/** A time later than any timestamp in a history, so that no entry is rejected as `ahead`. */
+/**
+ * A time later than every timestamp in a history, so that no entry is rejected for being in the
+ * future.
+ */
 export const LATE_MS = 2 ** 40;
 
-/** Two replicas expose most bugs, and a fifth rarely finds more. */
+/** Replica names. Two replicas expose most bugs, and additional ones rarely find more. */
 const NODES = ["a", "b", "c", "d", "e"] as const;
 
 /** Name of a replica that never writes. */
@@ -50,7 +53,9 @@ export const OBSERVER = "z";
 /** Width of the `parts` bitmask, which selects the entries to sync. */
 const PARTS = 16;
 
-/** Generates unordered times with frequent ties and occasional large skew. */
+/**
+ * Generates timestamps in no particular order, with frequent ties and occasional large clock skew.
+ */
 const times = fc.oneof(fc.constantFrom(0, 1_000, 1_001), fc.integer({ min: 0, max: 200_000 }));
 
 /** Generates histories for 2 to 5 replicas of `type`. */

@@ -37,7 +37,10 @@ const PERMUTED_MAX = 4;
 
 const EMPTY = new Uint8Array(0);
 
-/** Few runs, because testing every single-byte change takes thousands of joins per entry. */
+/**
+ * Number of property test runs. It is low because testing every single-byte change takes thousands
+ * of joins per entry.
+ */
 const MUTATION_RUNS = 10;
 
 /** Registers the CRDT law tests for `type`. */
@@ -99,7 +102,7 @@ export function testCrdtLaws<S extends Entries>(type: TypeUnderTest<S>): void {
       );
     });
 
-    test("check predicts join, only added entries change the state, and joined entries stay known", () => {
+    test("check() predicts the result of join(), which changes the state only for new entries and recognizes repeated ones", () => {
       fc.assert(
         fc.property(histories(type), histories(type, 10), seeds, (history, other, seed) => {
           const group = Group.after(type, history);
@@ -113,12 +116,13 @@ export function testCrdtLaws<S extends Entries>(type: TypeUnderTest<S>): void {
             if (at !== 0 || (outcome !== "added" && outcome !== "known")) continue;
             joined.push(entry);
             for (const old of joined) {
-              // An accepted entry must stay known even at an earlier local time.
+              // An entry that was accepted must still be reported as `known` if the local clock
+              // moves backward.
               expect(checkAndJoin(state, old, 0), hex(old)).toBe("known");
             }
           }
-          // Entries from another history with the same node names may have any outcome, but check
-          // and join must agree.
+          // Entries from another history with the same node names may have any outcome, but `check`
+          // and `join` must agree on it.
           for (const entry of Group.after(type, other).allEntries()) {
             checkAndJoin(group.states[0]!, entry, LATE_MS);
           }
@@ -159,7 +163,7 @@ export function testCrdtLaws<S extends Entries>(type: TypeUnderTest<S>): void {
       );
     });
 
-    test("a corrupted or truncated entry is either rejected or canonical", () => {
+    test("a corrupted or truncated entry is either rejected or re-encodes to the same bytes", () => {
       fc.assert(
         fc.property(histories(type, 8), seeds, (history, seed) => {
           const entries = shuffled(Group.after(type, history).allEntries(), seed).slice(0, 2);
@@ -174,7 +178,7 @@ export function testCrdtLaws<S extends Entries>(type: TypeUnderTest<S>): void {
       );
     });
 
-    test("random bytes are either rejected or a canonical entry", () => {
+    test("random input is either rejected or re-encodes to the same bytes", () => {
       const bytes = fc.uint8Array({ maxLength: 40 });
       fc.assert(
         fc.property(bytes, (entry) => {

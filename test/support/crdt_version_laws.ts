@@ -77,7 +77,10 @@ function pull(to: Entries, from: Entries): void {
   to.versions!.adopt(from.versions!.seen());
 }
 
-/** Asserts that every entry has a version, either in the seen prefix or in a run beyond a gap. */
+/**
+ * Asserts that every entry's version is covered either by the version vector or by a range of
+ * versions received out of order.
+ */
 function assertVersionsCovered(state: Entries): void {
   const seen = state.versions!.seen();
   const runs = state.versions!.beyond();

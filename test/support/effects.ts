@@ -15,8 +15,8 @@ export type Effect<Summary, Update> =
   | { readonly kind: "done" };
 
 /**
- * Runs `act` and returns its effects in order. Messages are copied because the robot reuses its
- * draft.
+ * Runs `act` and returns its effects in order. Messages are copied because the robot reuses the
+ * same message object.
  */
 export function effectsOf<Summary, Update>(
   act: (effects: Effects<Summary, Update>) => void,

@@ -13,7 +13,10 @@ const DEADLINE_MS = 300_000;
  */
 export const BOUNDED_MS = 60_000;
 
-/** Short relative to any deadline, but long enough to let other tasks run. */
+/**
+ * Interval between checks. It is much shorter than any timeout, but long enough to let other tasks
+ * run.
+ */
 const POLL_INTERVAL_MS = 2;
 
 /**

@@ -1,5 +1,5 @@
 /**
- * Keeps the unit tier fast by rejecting child processes, which include Redis and Chromium.
+ * Keeps unit tests fast by preventing them from starting child processes such as Redis or Chromium.
  *
  * @module
  */

@@ -8,7 +8,10 @@ import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { createServer } from "node:net";
 
-/** Below the ephemeral port range, so the OS never assigns these ports to another test. */
+/**
+ * Range of ports to try. It is below the ephemeral range, so the OS never assigns these ports to
+ * another test.
+ */
 const [FIRST, END] = [10_000, 32_000];
 
 /** Returns `count` loopback ports that are free for both TCP and UDP. */

@@ -1,5 +1,6 @@
 /**
- * Minimal CRDT whose entries can be superseded and removed: the maximum number per key.
+ * Minimal CRDT that stores the highest number for each key. Its entries can be superseded and
+ * removed.
  *
  * @module
  */

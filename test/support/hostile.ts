@@ -12,8 +12,8 @@ setFlagsFromString("--expose-gc");
 const collectGarbage = runInNewContext("gc") as () => void;
 
 /**
- * Returns heap and buffer usage after garbage collection. Objects count only if the caller uses
- * them afterward.
+ * Returns heap and buffer usage after garbage collection. To include an object in the measurement,
+ * the caller must keep it alive by using it afterward.
  */
 export function heapBytes(): number {
   // Buffers are freed in the background, which is only guaranteed to finish when the next

@@ -19,7 +19,7 @@ import { type Link, runExchange } from "./sync_exchange.ts";
 const NAMES = ["a", "b", "c", "d", "e"] as const;
 const STEPS = 150;
 
-/** A time at which no entry is rejected as `ahead`. */
+/** A time late enough that no entry is rejected for being in the future. */
 const END_MS = 10_000_000;
 
 /** Generous limit on the gossip rounds needed for final convergence. */
@@ -106,7 +106,8 @@ export class KvGossip {
   }
 
   /**
-   * Runs the random steps, then syncs and collects until the replicas converge without tombstones.
+   * Runs the random steps, then syncs and garbage-collects until the replicas converge and no
+   * tombstones remain.
    */
   run(): void {
     for (let step = 0; step < STEPS; step++) {
@@ -174,8 +175,8 @@ export class KvGossip {
     observed.add(write);
     const current = this.currentWrite(replica, key);
     if (current === undefined || current === latestOf(observed)) return;
-    // An older write may reappear if it came from the partitioned replica or that replica collected
-    // on its own.
+    // An older write may reappear if it came from the partitioned replica, or if that replica
+    // garbage-collected tombstones while it was isolated.
     if (current.stamp.node === this.isolated?.map.node || this.#isolatedCollects) return;
     assertTrue(false, `a superseded value reappeared on ${replica.map.node}: ${key}`);
   }

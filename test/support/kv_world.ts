@@ -8,7 +8,7 @@
 import { ByteWriter } from "../../robots/crdt/bytes.ts";
 import { compareStamps, type HlcTimestamp } from "../../robots/crdt/hybrid_logical_clock.ts";
 import { KvMap } from "../../robots/crdt/kv_map.ts";
-import { RESURRECTED_COLLECTIONS } from "../../robots/crdt/tombstone_collector.ts";
+import { GRACE_PERIOD_PASSES } from "../../robots/crdt/tombstone_collector.ts";
 import type { VersionVector } from "../../robots/crdt/version_vector.ts";
 import { type Random, randomBelow, seededRandom, shuffle } from "../../robots/engine/random.ts";
 import { assertTrue } from "./crdt_histories.ts";
@@ -27,7 +27,7 @@ const NAMES = ["a", "b", "c", "d", "e"] as const;
 const STEPS = 240;
 const DAY_MS = 86_400_000;
 
-/** A time at which no entry is rejected as `ahead`. */
+/** A time late enough that no entry is rejected for being in the future. */
 const END_MS = 10_000_000;
 
 /** Generous limit on the all-to-all sync rounds needed for convergence. */
@@ -117,7 +117,7 @@ export class KvWorld {
 
   /** Collects every eligible tombstone on all replicas. */
   collectAll(): void {
-    for (let i = 0; i <= RESURRECTED_COLLECTIONS; i++) {
+    for (let i = 0; i <= GRACE_PERIOD_PASSES; i++) {
       const seen = seenBy(...this.all);
       for (const map of this.all) this.collected += map.collect(seen);
     }
@@ -144,7 +144,8 @@ export class KvWorld {
     else if (roll < 0.7) this.#pull(map, other, this.#now(map));
     else if (roll < 0.8) this.#reports.get(map)!.set(other, other.versions.seen());
     else {
-      // Usually refresh the peers' reports first, but sometimes collect with stale ones.
+      // Usually refresh the peers' version vectors before garbage collection, but sometimes leave
+      // them stale.
       const reports = this.#reports.get(map)!;
       if (roll < 0.95) for (const peer of live) reports.set(peer, peer.versions.seen());
       if (this.#isPartitioned && map === this.isolated && !this.#isolatedCollects) return;
@@ -232,7 +233,7 @@ export class KvWorld {
 
   #setPartitioned(isPartitioned: boolean): void {
     this.#isPartitioned = isPartitioned;
-    // Discard reports from the other side of the partition.
+    // Discard the version vectors reported by replicas on the other side of the partition.
     for (const map of this.all) {
       for (const other of this.all) {
         if ((map === this.isolated) !== (other === this.isolated))

@@ -48,7 +48,7 @@ export class MeshCommand {
   }
 }
 
-/** Starts nodes that use the first as their seed and waits until all are connected. */
+/** Starts the nodes, using the first one as the seed peer, and waits until all are connected. */
 export async function startMesh(
   ids: readonly string[],
   ...flags: readonly string[]

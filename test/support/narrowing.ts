@@ -19,7 +19,7 @@ import {
   type Strategy,
   STRATEGY_CODES,
 } from "../../robots/reconcile/strategy.ts";
-import { OWN_KINDS } from "../../robots/reconcile/entry_transfer.ts";
+import { FIRST_STRATEGY_KIND } from "../../robots/reconcile/entry_transfer.ts";
 import { Highest } from "./highest.ts";
 import { type Link, runExchange } from "./sync_exchange.ts";
 import { runs } from "./runs.ts";
@@ -86,8 +86,8 @@ function assertWithinLimits(result: ReceiveResult, limits: Limits): void {
 }
 
 /**
- * Delivers `message` and checks the reply limits, and that the state changes only if new entries
- * are reported.
+ * Delivers `message`, then asserts that the replies are within the limits and that the state
+ * changed only if new entries were reported.
  */
 function receiveAndCheck(
   state: Reconcilable,
@@ -163,7 +163,7 @@ export function testRangeHashStrategy(strategy: Strategy, hopsMax: number): void
   });
 
   describe("with different states", () => {
-    test("converges in one exchange when the limits allow it", () => {
+    test("converges in one exchange when the message limits are high enough", () => {
       const few = fc.nat(40);
       const many = fc.nat(500);
       const anySizes = fc.record({ both: fc.oneof(few, fc.nat(3000)), a: many, b: many });
@@ -186,12 +186,15 @@ export function testRangeHashStrategy(strategy: Strategy, hopsMax: number): void
       );
     });
 
-    test.each([1, 2, 10, 100, 500])("stays within the hop limit for %i differences", (d) => {
-      const [a, b] = pairOf({ both: 10_000 - d, a: d - Math.floor(d / 2), b: Math.floor(d / 2) });
-      const stats = runExchange(strategy.createSession(a, WIDE), strategy.createSession(b, WIDE));
-      expect(agree(a, b)).toBe(true);
-      expect(stats.hops).toBeLessThanOrEqual(hopsMax);
-    });
+    test.each([1, 2, 10, 100, 500])(
+      "reconciles %i differences within the maximum number of message hops",
+      (d) => {
+        const [a, b] = pairOf({ both: 10_000 - d, a: d - Math.floor(d / 2), b: Math.floor(d / 2) });
+        const stats = runExchange(strategy.createSession(a, WIDE), strategy.createSession(b, WIDE));
+        expect(agree(a, b)).toBe(true);
+        expect(stats.hops).toBeLessThanOrEqual(hopsMax);
+      },
+    );
 
     test("skips the comparison when one side is empty", () => {
       const [nothing, all] = pairOf({ both: 0, a: 0, b: 5000 });
@@ -209,7 +212,7 @@ export function testRangeHashStrategy(strategy: Strategy, hopsMax: number): void
       ["empty responder", { both: 0, a: 10_000, b: 0 }],
       ["small and large state", { both: 5, a: 3, b: 2000 }],
       ["disjoint states", { both: 0, a: 700, b: 900 }],
-    ])("resumes across exchanges with small messages: %s", (_, sizes) => {
+    ])("converges over several exchanges when the message size limit is small: %s", (_, sizes) => {
       expect(untilEqual(pairOf(sizes), NARROW, 40)).toBeLessThan(40);
     });
 
@@ -231,8 +234,8 @@ export function testRangeHashStrategy(strategy: Strategy, hopsMax: number): void
       );
     });
 
-    test("converges with single-message bursts when most sent entries are superseded", () => {
-      // Most of a's values are older than b's, so sending them makes no progress.
+    test("converges when limited to one message at a time, even if most of the entries sent are outdated", () => {
+      // Most values in replica `a` are older than those in `b`, so sending them makes no progress.
       const [a, b] = [new Highest(), new Highest()];
       const random = seededRandom("superseded");
       for (let i = 0; i < 600; i++) {
@@ -265,7 +268,7 @@ export function testRangeHashStrategy(strategy: Strategy, hopsMax: number): void
     test("handles random messages without throwing or exceeding its limits", () => {
       const [a] = pairOf(sizes);
       const session = strategy.createSession(a, NARROW);
-      const anyKind = fc.nat({ max: OWN_KINDS + 4 });
+      const anyKind = fc.nat({ max: FIRST_STRATEGY_KIND + 4 });
       const anyMessage = fc
         .tuple(anyKind, fc.uint8Array({ maxLength: NARROW.messageBytesMax + 1 }))
         .map(([kind, rest]) => Uint8Array.from([STRATEGY_CODES[strategy.name], kind, ...rest]));

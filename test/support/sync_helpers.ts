@@ -48,7 +48,10 @@ function withLimitChecks(
   };
 }
 
-/** Creates a limit-checked session for each of two states. */
+/**
+ * Creates a sync session for each of two states. Both sessions assert that their messages are
+ * within the limits.
+ */
 export function createSessionPair(
   strategy: Strategy,
   a: Reconcilable,

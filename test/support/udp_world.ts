@@ -17,7 +17,7 @@ import { ManualTimers } from "./timers.ts";
 /** One-way datagram latency. */
 const LATENCY_MS = 1;
 
-/** One generation of a simulated node. */
+/** A running instance of a simulated node. A restart creates a new instance. */
 export interface UdpNode {
   readonly id: RobotId;
   readonly endpoint: Endpoint;
@@ -30,7 +30,7 @@ export interface UdpNode {
 }
 
 export interface JoinOptions {
-  /** Generation name. @default "1" */
+  /** Identifier that distinguishes this start of the node from earlier ones. @default "1" */
   readonly generation?: string;
   /** Encryption keys, primary first. @default none */
   readonly keys?: readonly Uint8Array[];
@@ -54,7 +54,7 @@ export class UdpWorld {
     this.#plan = plan;
   }
 
-  /** Starts a new generation of a node, closing the previous one. */
+  /** Starts a node, closing any previous instance with the same name. */
   join(name: string, options: JoinOptions = {}): UdpNode {
     const { generation = "1", retry } = options;
     const keys = new Keyring(options.keys);

@@ -9,7 +9,7 @@ import { Reconcilable } from "../../robots/reconcile/reconcilable.ts";
 
 export const CONTENT = new Uint8Array(24);
 
-/** Eight four-character origin names. */
+/** Names of eight writer nodes, each four characters long. */
 export const ORIGINS = Array.from({ length: 8 }, (_, i) => `r${String(i).padStart(3, "0")}`);
 
 /** Creates one log per origin, each with `events` events. */
@@ -43,7 +43,10 @@ export function mapOf(node: string, keys: number, times = 2): KvMap {
   return map;
 }
 
-/** Creates a map with a superseded version before each stored write. */
+/**
+ * Creates a map whose version numbers have gaps, because each stored write follows one that was
+ * overwritten.
+ */
 export function mapWithGaps(node: string, keys: number): KvMap {
   const map = new KvMap(node);
   for (let i = 0; i < keys; i++) {

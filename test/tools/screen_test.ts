@@ -1,5 +1,6 @@
 /**
- * Tests the `Screen` diagnostics that other tests expect to be empty.
+ * Tests that `Screen` detects wrapped lines and unexpected control sequences, since other tests
+ * rely on it to do so.
  */
 import { expect, test } from "vitest";
 

@@ -76,7 +76,7 @@ const CASES: readonly (readonly [file: string, what: string, plan: Plan])[] = [
 ];
 
 describe("correct nodes", () => {
-  it.each(CASES)("%s passes every seed %s", async (file, _, plan) => {
+  it.each(CASES)("%s passes with every seed when run %s", async (file, _, plan) => {
     for (const seed of SEEDS) {
       const { outcome } = await trial(`correct/${file}`, { ...plan, seed });
       expect({ seed, problems: outcome.problems }).toEqual({ seed, problems: [] });
@@ -84,7 +84,7 @@ describe("correct nodes", () => {
     }
   });
 
-  it.each(CASES)("%s has a trace determined by the seed %s", async (file, _, plan) => {
+  it.each(CASES)("%s is deterministic for a given seed when run %s", async (file, _, plan) => {
     const [first, again, other] = [
       await trial(`correct/${file}`, { ...plan, seed: "1" }),
       await trial(`correct/${file}`, { ...plan, seed: "1" }),

@@ -81,7 +81,7 @@ interface Spread {
 /** Measurements of one broadcast configuration. */
 export interface BroadcastLine {
   readonly choice: BroadcastConfig;
-  /** Messages per operation with Maelstrom-style delivery. */
+  /** Messages per operation when the network delivers messages the way Maelstrom does. */
   readonly messages: number;
   readonly maelstrom: Spread;
   readonly exact: Spread;

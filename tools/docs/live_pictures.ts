@@ -26,7 +26,7 @@ const SETTLE_MS = 1500;
 
 /** Pause between chat messages. */
 const MESSAGE_PAUSE_MS = 700;
-/** Time for probes to report to the observer which messages each user has received. */
+/** Time to wait until the observer node has learned which messages each user has received. */
 const PROBE_WAIT_MS = 5000;
 
 /**

@@ -21,10 +21,10 @@ const TARGET = join(import.meta.dirname, "../../docs/live.svg");
 const ARGUMENTS = "run --robots 10 --loss 0.3 --kill-every-ms 1000 --run demo".split(" ");
 
 const COLUMNS = 96;
-/** Tall enough to show the notices, the live view and the result without scrolling. */
+/** Terminal height that fits the notices, the live view and the result without scrolling. */
 const ROWS = 45;
 
-/** Balances smooth animation against file size. */
+/** Maximum number of frames, chosen to balance smooth animation against file size. */
 const FRAMES_MAX = 14;
 const FRAME_MS_MIN = 150;
 const FRAME_MS_MAX = 900;
@@ -33,7 +33,10 @@ const LAST_FRAME_MS = 4000;
 interface Snapshot {
   readonly atMs: number;
   readonly rows: Cell[][];
-  /** Screen content for deduplication, without the lines that change merely because time passes. */
+  /**
+   * Screen content used to detect duplicate frames. It excludes lines that change merely because
+   * time passes.
+   */
   readonly key: string;
 }
 

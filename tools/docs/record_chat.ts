@@ -26,7 +26,7 @@ const CAPTURE_INTERVAL_MS = 50;
 const LAST_FRAME_MS = 5000;
 const GAP_FRAME_MS_MIN = 1200;
 
-/** A slow, lossy network makes gaps and their repair visible. */
+/** A slow, lossy network lets the recording show messages going missing and being recovered. */
 const FAULTS = ["--loss", "0.5", "--duplicate", "0.2", "--delay-ms", "100"];
 
 class ChatClient {
@@ -108,7 +108,8 @@ await Promise.all([alice.terminal.ended, bob.terminal.ended]);
 const frames: TerminalFrame[] = snapshots.map(({ rows, atMs }, i) => {
   const next = snapshots[i + 1];
   const elapsedMs = next === undefined ? LAST_FRAME_MS : Math.round(next.atMs - atMs);
-  // Gaps are usually repaired too quickly to see, so hold the frames that show one.
+  // Missing messages usually arrive too quickly to notice, so show the frames that report them for
+  // longer.
   const showsGap = rows.some((row) => textOf(row).includes("missing here"));
   return { rows, durationMs: showsGap ? Math.max(elapsedMs, GAP_FRAME_MS_MIN) : elapsedMs };
 });

@@ -16,13 +16,13 @@ export const NO_LOSS: Loss = { loss: 0, lossOf: "messages" };
 export const UPDATES_LOST: Loss = { loss: 0.3, lossOf: "updates" };
 const MESSAGES_LOST: Loss = { loss: 0.3, lossOf: "messages" };
 
-/** Loss settings for the tables and for the charts by robot count. */
+/** Message loss settings used in the tables and in the charts that vary the number of robots. */
 export const LOSSES: readonly Loss[] = [NO_LOSS, UPDATES_LOST, MESSAGES_LOST];
 
 /** Loss rates sampled in the loss chart. */
 export const LOSS_RATES: readonly number[] = [0, 0.1, 0.2, 0.3, 0.4, 0.5];
 
-/** Word counts for the trials with multiple rumors. */
+/** Numbers of rumors (words of the secret) in the trials that spread several at once. */
 export const WORD_COUNTS: readonly number[] = [1, 8, 64, 512];
 
 /**
@@ -30,9 +30,9 @@ export const WORD_COUNTS: readonly number[] = [1, 8, 64, 512];
  * run.
  */
 export interface Plan {
-  /** Maps robot count to seed count for the synchronous model. */
+  /** Number of seeds to run for each cluster size in the synchronous model. */
   readonly rounds: ReadonlyMap<number, number>;
-  /** Maps robot count to seed count for the asynchronous model. */
+  /** Number of seeds to run for each cluster size in the asynchronous model. */
   readonly robots: ReadonlyMap<number, number>;
   /** Robot count for the loss chart. */
   readonly lossRobots: number;

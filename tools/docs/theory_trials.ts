@@ -27,7 +27,7 @@ export interface Trial {
 }
 
 export interface TrialResult {
-  /** Gossip periods until every robot has every word. */
+  /** Number of gossip periods until every robot has every word of the secret. */
   readonly rounds: number;
   readonly payloads: number;
 }

@@ -17,7 +17,7 @@ export const ORIGINS = Array.from({ length: 8 }, (_, i) => `r${String(i).padStar
 /** The message size limit used with Redis Streams, with bursts large enough for 100,000 entries. */
 const LIMITS: Limits = { messageBytesMax: 128 * 1024, burstMessagesMax: 64 };
 
-/** Number of exchanges after which a trial fails as not converging. */
+/** A trial fails if the replicas have not converged after this many exchanges. */
 const EXCHANGES_MAX = 1000;
 
 /** Lower bound on the bytes per difference: one 64-bit ID. */
@@ -80,8 +80,8 @@ export class ReconciliationTrial {
 }
 
 /**
- * Returns the version vectors of both replicas. A is ahead on the first half of the origins and B
- * on the second.
+ * Returns the version vectors of both replicas. The first replica has more entries from one half of
+ * the writers, and the second has more from the other half.
  */
 function counts(entries: number, differences: number): [VersionVector, VersionVector] {
   const half = ORIGINS.length / 2;

@@ -59,7 +59,8 @@ export function* measureStrategies(
     progress(`two replicas of ${entries} entries`);
     const plain = new ReconciliationTrial(entries, false);
     const numbered = new ReconciliationTrial(entries, true);
-    // Skip duplicate counts: 10% of 10,000 is also 1,000.
+    // The same count can appear twice, for example as 1,000 and as 10% of 10,000. Measure it only
+    // once.
     for (const differences of new Set(plan.differences(entries))) {
       for (const strategy of STRATEGY_NAMES) {
         progress(`${entries} entries, ${differences} differences, ${strategy}`);

@@ -8,19 +8,19 @@ import type { ChatEvent, Heads } from "./event.ts";
 import type { Projection } from "./projection.ts";
 
 export interface Author {
-  /** Sorted by sequence number. */
+  /** The author's events, sorted by sequence number. */
   readonly events: ChatEvent[];
   /**
-   * Highest sequence number of this author referenced by each other author. Tracked separately
-   * because claims are untrusted.
+   * For each of the other authors, the highest sequence number of this author that they have
+   * referenced. The references are tracked separately because any of them may be forged.
    */
   readonly claims: Map<string, number>;
 }
 
 /**
- * Maximum plausible number of missing events per author. Larger claims are ignored, since a false
- * one would leave every view incomplete forever. Real gaps exceed it only briefly, while joining a
- * long chat.
+ * Maximum plausible number of missing events per author. References that imply more are ignored,
+ * because a forged one would leave every view incomplete forever. Real gaps exceed this limit only
+ * briefly, while a participant is joining a long chat.
  */
 const MISSING_MAX = 10_000;
 
@@ -104,7 +104,8 @@ function gapsOf(author: string, events: readonly ChatEvent[], last: number): Gap
 
 /** Returns the causal frontier: each author's latest event, unless another event references it. */
 export function frontierOf(authors: Authors): Heads {
-  // Require an exact match: a higher claim may be false, and a redundant dependency is harmless.
+  // Require a reference to exactly this event: a reference to a higher sequence number may be
+  // forged, and a redundant dependency is harmless.
   const isTip = ({ author, seq }: ChatEvent): boolean =>
     ![...authors.get(author)!.claims.values()].includes(seq);
   const tips = latestEvents(authors).filter(isTip);

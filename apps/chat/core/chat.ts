@@ -11,14 +11,14 @@ import { decodeHoldings, encodeHoldings } from "./holdings.ts";
 import type { SharedLog } from "./shared_log.ts";
 
 /**
- * Events further ahead of the mesh clock do not advance the local clock, or an attacker could
- * exhaust the timestamp range. One year still preserves causal order for clocks set to the wrong
- * day or month.
+ * Events that are more than this far ahead of the mesh clock do not advance the local clock, so
+ * that an attacker cannot exhaust the timestamp range. A limit of one year still preserves causal
+ * order when a clock is set to the wrong day or month.
  */
 const AHEAD_MS_MAX = 366 * 24 * 3600 * 1000;
 
 export interface ChatOptions {
-  /** The {@linkcode ChatEvent.author} of local events; unique per generation. */
+  /** The {@linkcode ChatEvent.author} of local events. It must be different after each restart. */
   readonly author: string;
   readonly log: SharedLog;
   /** Reads the mesh clock. */
@@ -86,7 +86,7 @@ export class Chat {
     for (const event of events) this.receive(event);
   }
 
-  /** Summary of the local events, piggybacked on each probe. */
+  /** Summary of the events that this node has, piggybacked on each failure detector probe. */
   get probePayload(): Uint8Array {
     return encodeHoldings(this.conversation.now.authors);
   }

@@ -18,8 +18,8 @@ export interface Projections {
 }
 
 /**
- * Quiet period after which a view counts as stable. This is a heuristic, since in-flight events are
- * undetectable.
+ * Time without new events after which a view counts as stable. This is a heuristic, because events
+ * that are still in flight cannot be detected.
  */
 export const QUIET_MS = 3000;
 
@@ -39,7 +39,7 @@ export class Conversation {
   readonly #timeline = new Projected(causalTimeline, this.#events);
   readonly #authors = new Projected(byAuthor, this.#events);
   readonly #participants = new Projected(participants, this.#events);
-  /** Latest holdings reported by each participant. */
+  /** Each participant's latest report of which events it has. */
   readonly #reports = new Map<string, PeerReport>();
 
   get events(): readonly ChatEvent[] {

@@ -25,8 +25,8 @@ type EventHeader = {
   /** Consecutive sequence number, starting at 1. */
   readonly seq: number;
   /**
-   * Causal dependencies: the latest event seen from each other author, omitting those implied by
-   * another dependency or by the author's previous event.
+   * Causal dependencies: the latest event that the author had seen from every other author. Events
+   * implied by another dependency or by the author's previous event are omitted.
    */
   readonly seen: Heads;
   /**
@@ -43,7 +43,7 @@ type EventHeader = {
 };
 
 export type Joined = EventHeader & { readonly kind: "joined"; readonly name: string };
-/** A participant changed its display name. */
+/** Event recording that a participant changed its display name. */
 export type Named = EventHeader & { readonly kind: "named"; readonly name: string };
 export type Left = EventHeader & { readonly kind: "left" };
 export type Message = EventHeader & { readonly kind: "message"; readonly text: string };
@@ -56,9 +56,9 @@ export function eventKey({ author, seq }: Pick<ChatEvent, "author" | "seq">): st
 }
 
 /**
- * Returns the send time to display, in milliseconds since the Unix epoch. It uses the earlier
- * timestamp, because any participant's fast clock inflates {@linkcode ChatEvent.orderMs} and the
- * author's inflates `wallMs`.
+ * Returns the send time to display, in milliseconds since the Unix epoch. It is the earlier of the
+ * two timestamps, because {@linkcode ChatEvent.orderMs} is too high if any participant's clock is
+ * fast, and `wallMs` is too high if the author's clock is fast.
  */
 export function displayTimeMs({ orderMs, wallMs }: ChatEvent): number {
   return Math.min(orderMs, wallMs);

@@ -20,7 +20,7 @@ export interface Holding {
   readonly last: number;
 }
 
-/** Keyed by {@linkcode authorHash}. */
+/** Summary of the events received from each author, keyed by {@linkcode authorHash}. */
 export type Holdings = ReadonlyMap<number, Holding>;
 
 /** Number of authors that fit in a probe datagram. The least recently active ones are omitted. */
@@ -45,7 +45,7 @@ export function encodeHoldings(authors: Authors): Uint8Array {
   return writer.finish();
 }
 
-/** Decodes holdings. Returns an empty map for malformed input. */
+/** Decodes a peer's summary of its events. Returns an empty map for malformed input. */
 export function decodeHoldings(bytes: Uint8Array): Holdings {
   const reader = new ByteReader(bytes);
   const holdings = new Map<number, Holding>();
@@ -65,7 +65,8 @@ export function missingFrom(holdings: Holdings, authors: Authors): Gap[] {
   return [...authors].flatMap(([author, known]) => {
     const holding = holdings.get(authorHash(author));
     const last = lastOf(known);
-    // A full summary may have omitted this author, so assume that nothing is missing.
+    // If the summary has reached its size limit, it may have omitted this author, so assume that
+    // nothing is missing.
     const upTo = holding?.upTo ?? (holdings.size < AUTHORS_MAX ? 0 : last);
     return last > upTo ? [{ author, from: upTo + 1, to: last }] : [];
   });

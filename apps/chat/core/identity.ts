@@ -28,7 +28,8 @@ export class Identity {
 
   static create(): Identity {
     const identity = new Identity(generateKeyPairSync("ed25519").privateKey);
-    // Retry for the one key in 64 that starts with "-", which is not a valid id.
+    // One key in 64 starts with "-", which is not allowed in an id. Generate another key in that
+    // case.
     return isRobotId(identity.id) ? identity : Identity.create();
   }
 

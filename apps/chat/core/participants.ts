@@ -1,5 +1,6 @@
 /**
- * Projection of participants and their display names. A name belongs to its first claimant.
+ * Projection of participants and their display names. A name belongs to the first participant who
+ * uses it.
  *
  * @module
  */
@@ -16,7 +17,7 @@ export interface Participant {
   last: ChatEvent;
 }
 
-/** Keyed by public key. */
+/** All participants, keyed by public key. */
 export type Participants = Map<string, Participant>;
 
 export const participants: Projection<Participants> = {

@@ -7,7 +7,10 @@ import type { MeshMap } from "../../../robots/mesh/collections.ts";
 import { type ChatEvent, eventKey, readEvent } from "./event.ts";
 import { validateText, validateName } from "./text_rules.ts";
 
-/** Keyed by `eventKey`, so that events republished from disk are deduplicated. */
+/**
+ * Replicated map of events. It is keyed by `eventKey` so that events republished from disk are
+ * deduplicated.
+ */
 type Events = Pick<MeshMap<ChatEvent>, "entries" | "has" | "onChange" | "set">;
 
 export class SharedLog {

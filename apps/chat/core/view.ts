@@ -39,7 +39,8 @@ export interface Presence {
    */
   readonly status: "online" | "away" | "unreachable";
   /**
-   * Local events that the participant is known to be missing; absent until it reports its holdings.
+   * Local events that the participant is known to be missing. Absent until the participant has
+   * reported which events it has.
    */
   readonly missing?: readonly Gap[];
 }
@@ -49,7 +50,10 @@ export interface ChatView {
   readonly participants: readonly Presence[];
   /** Number of events missing locally. */
   readonly missing: number;
-  /** Whether there are no gaps and no event arrived within the quiet period. */
+  /**
+   * Whether no events are known to be missing and none has arrived in the last `QUIET_MS`
+   * milliseconds.
+   */
   readonly isStable: boolean;
 }
 
@@ -81,7 +85,7 @@ export function viewOf(conversation: Conversation, options: ViewOptions): ChatVi
       : order === "arrival"
         ? conversation.events.slice(0, count)
         : [...authors.values()].flatMap((author) => author.events);
-  // Positioning gaps requires the full timeline.
+  // The full timeline is needed to work out where missing events belong.
   const visible = gaps.length > 0 ? events : events.slice(Math.max(0, events.length - last));
   const rows = visible.map((event) => ({
     kind: "event" as const,

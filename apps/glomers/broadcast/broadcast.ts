@@ -88,7 +88,7 @@ export default (node: Node): void => {
     neighbors.get(src)?.acknowledge(values);
   });
   node.on("ask", ({ src }) => {
-    // The sender has just started and may be empty. Add it as a neighbor if necessary.
+    // The sender has just started and may have no elements. Add it as a neighbor if necessary.
     addNeighbors([src]);
     neighbors.get(src)?.enqueue(elements.list);
     node.send(src, { type: "told" });

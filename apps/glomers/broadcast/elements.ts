@@ -17,7 +17,7 @@ export class Elements {
   readonly reconcilable = new Reconcilable(this.#set);
   readonly #journal: EntryJournal;
 
-  /** @param disk Storage from which earlier generations' elements are restored. */
+  /** @param disk Storage from which the elements saved before a restart are restored. */
   constructor(disk: Disk) {
     this.#journal = new EntryJournal(new DiskJournal(disk, "entries"), this.reconcilable);
   }

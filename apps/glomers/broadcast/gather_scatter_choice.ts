@@ -30,14 +30,18 @@ export class HubChoice {
     return this.#current === this.#self;
   }
 
-  /** Whether this node is the hub's successor, which is responsible for detecting hub failure. */
+  /**
+   * Whether this node is next in line to become the hub, and is therefore responsible for detecting
+   * hub failure.
+   */
   get isSuccessor(): boolean {
     return !this.isSelf && this.#successorOf(this.#current) === this.#self;
   }
 
   /**
-   * Abandons an unresponsive hub. The first failover picks its successor, so that all nodes agree.
-   * Later ones pick at random, since a partition may hide half of the nodes.
+   * Abandons an unresponsive hub. The first failover picks the next node in id order so that all
+   * nodes agree. Later failovers pick a random node, because a partition may have made half of the
+   * nodes unreachable.
    */
   failOver(nowMs: number, random: Random): void {
     this.#cooldownUntilMs.set(this.#current, nowMs + COOLDOWN_MS);

@@ -1,14 +1,15 @@
 /**
- * Computes when to send a batch so that it arrives just before the hub's next scatter. No clock
- * synchronization is needed: the hub reports how long each batch waited, so the ideal send time is
- * that much later, modulo the epoch.
+ * Computes when to send a batch so that it arrives just before the hub's next broadcast (scatter),
+ * which happens once per epoch. No clock synchronization is needed: the hub reports how long each
+ * batch waited, so the ideal send time is that much later, modulo the epoch length.
  *
  * @module
  */
 
 /**
- * Size of the sample window, whose slowest sample sets the deadline. Long epochs use a smaller
- * window so that slow warm-up samples expire during the run.
+ * Number of recent timing samples to keep. The slowest one determines the send deadline. With long
+ * epochs, fewer samples are kept so that slow samples from the warm-up period expire during the
+ * run.
  */
 const OBSERVATIONS_MAX = 8;
 const OBSERVATIONS_MAX_LONG = 4;
@@ -16,15 +17,15 @@ const OBSERVATIONS_MAX_LONG = 4;
 /** Default safety margin before the deadline, equal to the timer resolution. */
 export const SLACK_MS_DEFAULT = 1;
 
-/** Cap on the extra margin for jitter, which limits the effect of a single stall. */
+/** Upper bound on the safety margin added for jitter, so that a single stall has little effect. */
 const SPREAD_MS_MAX = 5;
 
 /** Minimum number of samples needed to estimate jitter. */
 const OBSERVATIONS_MIN = 4;
 
 /**
- * Jitter assumed without enough samples, as a fraction of the epoch. It applies only to long
- * epochs, where a missed scatter costs far more than the margin.
+ * Jitter to assume until there are enough samples, as a fraction of the epoch. It applies only to
+ * long epochs, where missing the hub's broadcast adds far more latency than sending early.
  */
 const SPREAD_SHARE = 0.01;
 export const LONG_EPOCH_MS = 1000;
@@ -35,7 +36,10 @@ export const LONG_EPOCH_MS = 1000;
  */
 export const HOP_MS_FIRST = 100;
 
-/** Safety margin before any samples exist, assuming that nodes start at about the same time. */
+/**
+ * Safety margin used until the first timing sample arrives. It assumes that all nodes start at
+ * about the same time.
+ */
 const SLACK_MS_FIRST = 50;
 
 export class GatherDeadline {
@@ -43,7 +47,10 @@ export class GatherDeadline {
   readonly #slackMs: number;
   /** Ideal send times of recent batches, oldest first. */
   #justInTimeMs: number[] = [];
-  /** Estimated deadline for the first scatter, assuming that the hub started at the same time. */
+  /**
+   * Estimated deadline for reaching the hub before its first broadcast, assuming that the hub
+   * started at the same time as this node.
+   */
   #firstMs = -Infinity;
 
   /**

@@ -8,15 +8,18 @@
 import { BATCH_ELEMENTS_MAX } from "./pending_batches.ts";
 
 /**
- * Acknowledges a batch and reports how long it waited for the scatter. The wait is negative if the
- * batch arrived after the scheduled scatter time.
+ * Acknowledgment of a batch, with the time that the batch waited for the hub's next broadcast. The
+ * wait is negative if the batch arrived after that broadcast was due.
  */
 export type BatchAck = readonly [batch: number, waitedMs: number];
 
-/** The message for one peer. */
+/** The message that the hub sends to one peer at the end of an epoch. */
 export interface Scatter {
   readonly to: string;
-  /** Per-peer sequence number for loss detection, starting at 1 in each generation of the hub. */
+  /**
+   * Per-peer sequence number for detecting lost messages. It starts at 1 each time the hub
+   * restarts.
+   */
   readonly number: number;
   readonly news: readonly unknown[];
   readonly got: readonly BatchAck[];
@@ -34,7 +37,7 @@ interface Arrival {
 
 export class Hub {
   readonly #peers: readonly string[];
-  /** Elements to scatter, with their senders. */
+  /** Elements to include in the next broadcast, each with the node that sent it. */
   #fresh: { readonly element: unknown; readonly from: string }[] = [];
   /** Batches to acknowledge, by peer. */
   readonly #pendingAcks = new Map<string, Arrival[]>();

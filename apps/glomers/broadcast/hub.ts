@@ -44,7 +44,7 @@ import { type Batch, PendingBatches } from "./pending_batches.ts";
 /** Interval between timeout checks. */
 const TICK_MS = 100;
 
-/** After one epoch plus this much idle time, a node sends its digest to the hub. */
+/** A node sends its digest to the hub once it has been idle for one epoch plus this long. */
 const QUIET_MS = 1000;
 
 /** Idle time after which the hub syncs with peers whose digests have not arrived. */
@@ -54,7 +54,8 @@ const HUB_QUIET_MS = 1700;
 const EARLY_MAX = 0.25;
 
 /**
- * Upper bound for the random first batch id, which makes collisions between generations unlikely.
+ * Upper bound on the randomly chosen first batch id. A large range makes it unlikely that ids are
+ * reused after a restart.
  */
 const FIRST_BATCH_MAX = 2 ** 40;
 
@@ -77,21 +78,27 @@ class Broadcaster {
   readonly #hub: Hub;
   readonly #extraScatters: ExtraScatters;
   readonly #sequences = new HubSequences();
-  /** Random id of this process start, included in hub messages. */
+  /**
+   * Random id that changes on every restart. It is included in the messages that this node sends as
+   * the hub.
+   */
   readonly #generation: string;
   #hasStarted = false;
   #endEpochs: Cancel = () => {};
-  /** Cancels the scheduled gather, if any. */
+  /** Cancels the timer that sends the next batch to the hub, if one is set. */
   #cancelGather: Cancel | undefined;
   /** Whether a failover is in progress and the new hub has not yet acknowledged a batch. */
   #isFailingOver = false;
   /** Whether this node has acted as hub and has yet to verify that all peers are in sync. */
   #isResponsible = false;
-  /** Whether every local element was scattered by this node or is known to be on all peers. */
+  /**
+   * Whether every local element has either been broadcast by this node or is known to be on all
+   * peers.
+   */
   #isSole = true;
   /** Whether a hub message may have been lost. */
   #isMissing = false;
-  /** The hub id and digest most recently reported. */
+  /** The hub id and local digest at the time of this node's last report to the hub. */
   #reported = "";
   #lastUpdateMs: number;
 
@@ -221,7 +228,7 @@ class Broadcaster {
     });
   }
 
-  /** Reschedules the gather after the deadline has changed. */
+  /** Reschedules the next batch for the hub after the send deadline has changed. */
   #rescheduleGather(): void {
     this.#cancelGather?.();
     this.#cancelGather = undefined;
@@ -254,7 +261,8 @@ class Broadcaster {
     }
     if (fresh.length === 0) return;
     this.#lastUpdateMs = nowMs;
-    // The sender treats this node as hub, so also forward the elements to this node's own hub.
+    // The sender believes that this node is the hub. If it is not, forward the elements to the
+    // actual hub.
     if (!this.#choice.isSelf) this.#sendToHub(fresh);
     if (this.#epochMs === 0) this.#scatter();
     const missed = this.#choice.isSelf ? this.#extraScatters.next(nowMs) : undefined;
@@ -283,8 +291,8 @@ class Broadcaster {
     const wasAwaited = this.#receiveAcks(hub, acks, true);
     if (this.#choice.observe(hub, nowMs, this.#pending.isHubSuspect)) this.#onHubChange();
     if (this.#sequences.hasGap(hub, generation, number, true)) this.#onGap(hub);
-    // No digest is needed: the hub knows that this node would have noticed the loss of an awaited
-    // message.
+    // There is no need to send a digest. This node was waiting for the message, so the hub knows
+    // that its loss would have been noticed.
     if (wasAwaited && !this.#isMissing) this.#reported = this.#state;
   }
 
@@ -302,8 +310,8 @@ class Broadcaster {
   /**
    * Processes batch acknowledgments.
    *
-   * @param isTimely Whether they came in a scatter, so that their wait times are valid deadline
-   *   samples.
+   * @param isTimely Whether they arrived in one of the hub's broadcasts, in which case their wait
+   *   times can be used to estimate the send deadline.
    * @returns Whether the current hub acknowledged an outstanding batch.
    */
   #receiveAcks(hub: string, acks: readonly BatchAck[], isTimely: boolean): boolean {
@@ -358,7 +366,7 @@ class Broadcaster {
     const overdue = this.#pending.overdue(nowMs);
     if (overdue.kind === "retransmit") this.#sendBatches(overdue.batches, true);
     else if (overdue.kind === "given-up") this.#failOver();
-    // A healthy node allows one more epoch for new elements; otherwise repair starts sooner.
+    // If nothing appears to be lost, wait one more epoch for new elements before starting a repair.
     const isHealthy = this.#choice.isSelf ? this.#isSole : !this.#isMissing;
     const quietMs = nowMs - this.#lastUpdateMs - (isHealthy ? this.#epochMs : 0);
     if (quietMs < QUIET_MS || !this.#pending.isSettled) this.#repairs.cancelUnbounded();
@@ -370,7 +378,8 @@ class Broadcaster {
   #settle(quietMs: number): void {
     const { current, isSelf, isSuccessor } = this.#choice;
     const nowMs = this.#node.now();
-    // Require a response in these cases, so that a dead hub is detected.
+    // A node that may have missed a message, or is next in line to become the hub, requires a
+    // response so that it can detect a dead hub.
     const needsResponse = this.#isMissing || isSuccessor;
     if (!isSelf && needsResponse && !this.#repairs.isInSync(current))
       this.#repairs.begin(current, nowMs, SYNC_ATTEMPTS_MAX);

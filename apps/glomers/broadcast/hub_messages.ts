@@ -14,9 +14,9 @@ export interface Gather {
 }
 
 export interface Acknowledgment {
-  /** Generation of the hub. */
+  /** Id that changes whenever the hub restarts. */
   readonly generation: string;
-  /** Sequence number of the hub's latest scatter to this node. */
+  /** Sequence number of the latest broadcast message that the hub sent to this node. */
   readonly number: number;
   readonly got: readonly BatchAck[];
 }

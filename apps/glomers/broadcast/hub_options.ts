@@ -6,7 +6,10 @@
 import { SLACK_MS_DEFAULT } from "./gather_scatter_deadline.ts";
 import { parseOptions, integerOption } from "../../../robots/node/options.ts";
 
-/** Tuned for challenge 3d: full delivery within 600 ms at 100 ms per hop. */
+/**
+ * Default epoch length, tuned for challenge 3d, which requires delivery to all nodes within 600 ms
+ * at 100 ms per hop.
+ */
 const EPOCH_MS_DEFAULT = 400;
 
 const EPOCH_MS_MAX = 60_000;
@@ -14,13 +17,16 @@ const EPOCH_MS_MAX = 60_000;
 /** A node whose timers lag by more than this is too overloaded for short epochs. */
 const SLACK_MS_MAX = 100;
 
-/** Kept small, because a longer response delay would merely hide propagation latency. */
+/**
+ * The limit is low because delaying the response to a client any longer would merely hide
+ * propagation latency.
+ */
 const ANSWER_MS_MAX = 10;
 
 export interface HubOptions {
-  /** Interval between scatters; 0 disables batching. */
+  /** Interval between the hub's broadcasts. A value of 0 disables batching. */
   readonly epochMs: number;
-  /** Safety margin before the gather deadline, to tolerate late timers. */
+  /** How much earlier than necessary to send each batch to the hub, in case timers fire late. */
   readonly slackMs: number;
   /**
    * Delay before acknowledging a client. It lowers the measured latency without speeding up
@@ -40,13 +46,13 @@ export function hubOptions(args: readonly string[]): HubOptions {
       EPOCH_MS_DEFAULT,
       0,
       EPOCH_MS_MAX,
-      "interval between scatters from the hub",
+      "interval between the hub's broadcasts",
     ),
     "slack-ms": integerOption(
       SLACK_MS_DEFAULT,
       0,
       SLACK_MS_MAX,
-      "how early to send batches, to tolerate late timers",
+      "how early to send batches, in case timers fire late",
     ),
     "answer-ms": integerOption(0, 0, ANSWER_MS_MAX, "delay before acknowledging a client"),
   });

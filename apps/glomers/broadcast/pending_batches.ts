@@ -9,12 +9,12 @@
 export const BATCH_ELEMENTS_MAX = 5000;
 
 /**
- * Attempts before failing over. This detects a dead hub quickly but rarely triggers at 33% loss,
- * where a needless failover would cost a repair and extra messages.
+ * Number of send attempts before failing over to another hub. This detects a dead hub quickly but
+ * is rarely reached even at 33% message loss, where a needless failover would cost extra messages.
  */
 const TRIES_MAX = 4;
 
-/** Added to every timeout to allow for processing time. */
+/** Margin added to every timeout to allow for processing time. */
 const TIMEOUT_MS_MIN = 100;
 
 /** Timeout before any round trip has been measured: about twice the round trip in most tests. */
@@ -64,7 +64,8 @@ export class PendingBatches {
   #roundTripsMs: number[] = [];
 
   /**
-   * @param firstId Must differ between generations, so that stale acknowledgments match no batch.
+   * @param firstId Id of the first batch. It must change on every restart so that stale
+   *   acknowledgments match no batch.
    */
   constructor(firstId: number) {
     this.#nextId = firstId;
@@ -94,8 +95,8 @@ export class PendingBatches {
    * @param scheduledMs Scheduled send time.
    */
   take(nowMs: number, scatterMs: number, scheduledMs = nowMs): Batch {
-    const news = this.#pending.splice(0, BATCH_ELEMENTS_MAX);
-    const batch = { id: this.#nextId++, news, scheduledMs, firstMs: nowMs, tries: 1 };
+    const elements = this.#pending.splice(0, BATCH_ELEMENTS_MAX);
+    const batch = { id: this.#nextId++, news: elements, scheduledMs, firstMs: nowMs, tries: 1 };
     this.#sent.set(batch.id, { ...batch, dueMs: nowMs + scatterMs + this.#timeoutMs(1) });
     return batch;
   }

@@ -10,10 +10,13 @@ import { STRATEGY_CODES } from "../../../robots/reconcile/strategy.ts";
 import { entryMessages } from "../../../robots/reconcile/entry_transfer.ts";
 import type { Elements } from "./elements.ts";
 
-/** Retry delay before any round trip has been measured; enough for most tests. */
+/**
+ * Retry delay used until a round trip has been measured. It exceeds the round-trip time in most
+ * tests.
+ */
 const INITIAL_RETRY_MS = 500;
 
-/** Minimum retry delay, for very low latencies. */
+/** Lower bound on the retry delay, which applies when network latency is very low. */
 const RETRY_MS_MIN = 100;
 
 /**
@@ -47,7 +50,7 @@ interface ActiveRepair {
   readonly triesMax: number;
   isAnswered: boolean;
   tries: number;
-  /** Attempts since the peer last responded. */
+  /** Number of sync attempts since the peer last responded. */
   unanswered: number;
   startedMs: number;
   dueMs: number;
@@ -61,8 +64,8 @@ export class Repairs {
   /** Digest at which each peer was last known to be in sync. */
   readonly #equalAt = new Map<string, string>();
   /**
-   * Times from session start to first response. Shared across peers, because most peers have no
-   * earlier sample.
+   * Recent times from the start of a session to its first response. All peers share these samples,
+   * because most peers have not been measured before.
    */
   readonly #roundTripsMs: number[] = [];
 
@@ -77,7 +80,10 @@ export class Repairs {
     return this.#equalAt.get(peer) === this.#elements.digest;
   }
 
-  /** Marks `peer` as in sync, for callers that know it has the elements or will request them. */
+  /**
+   * Marks `peer` as in sync. Use this when the peer is known to have all elements or will request
+   * the missing ones itself.
+   */
   markInSync(peer: string): void {
     this.#equalAt.set(peer, this.#elements.digest);
   }
@@ -128,8 +134,8 @@ export class Repairs {
       repair.startedMs = nowMs;
       repair.tries += 1;
       repair.unanswered += 1;
-      // The peer is reachable but the link is lossy, so make every second attempt a two-message
-      // full transfer.
+      // The peer is reachable but the link is lossy, so on every second attempt send the elements
+      // directly, which takes only two messages.
       if (repair.isAnswered && repair.tries % 2 === 0)
         this.#transfer(peer, this.#fullTransfer(), ASK_ALL);
       else this.#transfer(peer, this.#sessions.begin(peer, nowMs), ASK);
@@ -170,7 +176,8 @@ export class Repairs {
   /** Resets the backoff: the peer is reachable, so further losses are likely transient. */
   #onResponse(repair: ActiveRepair, nowMs: number): void {
     repair.isAnswered = true;
-    // Sample only first attempts, since a response to a retry is ambiguous.
+    // Measure the round trip only on the first attempt. After a retry, it is unclear which attempt
+    // a response belongs to.
     if (repair.unanswered === 1) {
       this.#roundTripsMs.push(nowMs - repair.startedMs);
       if (this.#roundTripsMs.length > ROUND_TRIPS_MAX) this.#roundTripsMs.shift();

@@ -10,7 +10,10 @@ import { KeyLogs } from "./logs.ts";
 
 /** A batch of requests appended to the chain atomically. */
 export interface Block {
-  /** Unique, so that a node recognizes its own block even if the reply to its write was lost. */
+  /**
+   * Unique block id, which lets a node recognize its own block even if the response to its write
+   * was lost.
+   */
   readonly id: string;
   readonly records: readonly (readonly [key: string, message: unknown])[];
   /** One map of offsets per commit request. */

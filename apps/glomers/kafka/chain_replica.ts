@@ -1,7 +1,7 @@
 /**
- * Maintains a node's copy of the chain and appends its requests, using one block and one
- * compare-and-set per period. The loser of a race reads the winning block and retries at the next
- * index. After contention, a node reads before it writes.
+ * Maintains a node's copy of the shared log of blocks (see chain.ts) and appends the node's
+ * requests to it, with one block and one compare-and-set per period. A node that loses a race reads
+ * the winning block and retries at the next index. After contention, a node reads before it writes.
  *
  * @module
  */
@@ -15,7 +15,7 @@ export interface ChainEnvironment {
    * Minimum interval between the starts of sync rounds; 0 starts a round as soon as there is work.
    */
   readonly periodMs: number;
-  /** Name that is unique across nodes and generations. */
+  /** Writer name that is unique across nodes and restarts. */
   readonly name: string;
   now(): number;
   after(delayMs: number, action: () => Promise<void>): void;
@@ -42,7 +42,9 @@ const RETRY_PAUSE_MS = 100;
 interface Request {
   readonly record?: readonly [key: string, message: unknown];
   readonly commit?: Readonly<Record<string, number>>;
-  /** Receives a record's offset, or for a commit, 1 if accepted and 0 if rejected. */
+  /**
+   * Called with the result: the offset for a record, or 1 (accepted) or 0 (rejected) for a commit.
+   */
   readonly settle: (result: number) => void;
 }
 
@@ -50,12 +52,13 @@ export class ChainReplica {
   readonly chain = new Chain();
   readonly #environment: ChainEnvironment;
   #requests: Request[] = [];
-  /** Callers waiting for the next round to complete. */
+  /** Callers waiting for the next sync with the store to complete. */
   #waiters: (() => void)[] = [];
   #needsRefresh = false;
   #isRunning = false;
   /**
-   * Whether the last round found another node's block, which makes contention likely in the next.
+   * Whether the last sync with the store found another node's block, which makes contention likely
+   * in the next sync.
    */
   #isContended = false;
   #roundStartMs = -Infinity;
@@ -155,8 +158,8 @@ export class ChainReplica {
   }
 
   /**
-   * Reads and applies up to `count` blocks. Returns whether all existed, and the outcome of `mine`
-   * if it was found.
+   * Reads and applies up to `count` blocks. Returns whether all of them existed and, if the block
+   * `mine` was among them, its outcome.
    */
   async #read(count: number, mine?: Block): Promise<{ isMore: boolean; mine?: Outcome }> {
     const first = this.chain.length;

@@ -1,10 +1,11 @@
 /**
- * Persists the entries of all lanes. New entries are written together before they are acknowledged
- * (group commit; DeWitt et al. 1984, "Implementation Techniques for Main Memory Database Systems").
+ * Persists the entries of all lanes (per-node logs). New entries are written together before they
+ * are acknowledged (group commit; DeWitt et al. 1984, "Implementation Techniques for Main Memory
+ * Database Systems").
  *
- * The logs are never truncated, so snapshots would not shrink the journal. Promises are not stored:
- * a restarted node uses slots above all known entries, so it cannot insert an entry below a visible
- * one.
+ * The logs are never truncated, so snapshots would not shrink the journal. Watermarks (see
+ * lane_log.ts) are not stored: a restarted node assigns timestamps above those of all known
+ * entries, so it cannot insert an entry before a visible one.
  *
  * @module
  */
@@ -12,7 +13,7 @@ import { parseJson, stringifyJson } from "../../../robots/engine/json.ts";
 import type { Disk } from "../../../robots/storage/disk_contract.ts";
 import type { LaneEntry, LaneLog } from "./lane_log.ts";
 
-/** Entries appended to one lane. */
+/** Journal record of entries appended to one node's log (lane). */
 type LaneRecord = readonly [lane: number, entries: readonly LaneEntry[]];
 
 const JOURNAL = "lanes";
@@ -20,7 +21,7 @@ const JOURNAL = "lanes";
 export class LaneJournal {
   readonly #disk: Disk;
   readonly #lanes: LaneLog;
-  /** Number of persisted entries, by lane. */
+  /** Number of persisted entries in each node's log. */
   readonly #saved: number[];
 
   /** Restores the journaled entries into `lanes`. */

@@ -1,7 +1,7 @@
 /**
- * Lane replication protocol between a node and one peer. Batches, acknowledgments, promises and
- * sync requests share one message, sent at most once per period and only when something changed.
- * Unanswered messages are retransmitted with backoff.
+ * Protocol that replicates per-node logs (lanes) between a node and one peer. Batches,
+ * acknowledgments, watermarks and sync requests share one message, which is sent at most once per
+ * period and only when something has changed. Unanswered messages are retransmitted with backoff.
  *
  * @module
  */
@@ -12,8 +12,8 @@ import { RoundTrip } from "./round_trip.ts";
 export const BATCH_ENTRIES_MAX = 1000;
 
 /**
- * Time without an expected response after which a peer is unresponsive. Exceeds a round trip at 100
- * ms per hop.
+ * A peer counts as unresponsive if an expected response takes longer than this. The value exceeds a
+ * round trip at 100 ms per hop.
  */
 export const SILENCE_MS = 300;
 
@@ -21,24 +21,26 @@ export const SILENCE_MS = 300;
 export const RETRY_MS_MAX = 1000;
 
 export interface LaneMessage {
-  /** Entries from the sender's lane. */
+  /** Entries from the sender's own log. */
   readonly batch: LaneBatch;
-  /** Number of entries of the receiver's lane that the sender has. */
+  /** Number of the receiver's entries that the sender has received. */
   readonly held: number;
-  /** Requests retransmission starting at `held`. */
+  /** Whether the receiver should retransmit its entries, starting at index `held`. */
   readonly again: boolean;
-  /** Requests a response. */
+  /** Whether the sender expects a response. */
   readonly wants: boolean;
   /**
-   * Number of the sender's latest sync request, which asks for all of the receiver's current
-   * entries.
+   * Sequence number of the sender's latest sync request, which asks for all of the receiver's
+   * current entries.
    */
   readonly asked: number;
-  /** Number of the latest sync request that this message completes. */
+  /**
+   * Sequence number of the latest sync request that is fully answered once this message arrives.
+   */
   readonly answers: number;
   /**
-   * Sender's timestamp. `echoMs` returns the receiver's last timestamp plus the time it was held,
-   * to measure round trips.
+   * Send time on the sender's clock. To measure round trips, `echoMs` echoes the receiver's last
+   * `atMs` plus the time since that message arrived.
    */
   readonly atMs: number;
   readonly echoMs: number | null;
@@ -63,7 +65,7 @@ export class LaneLink {
   /** Whether the peer is waiting for a response. */
   #mustRespond = false;
   #isUrgent = false;
-  /** Whether the peer's last batch followed a gap and must be resent. */
+  /** Whether the peer must resend its last batch because earlier entries were missing. */
   #needsResend = false;
   #syncRequested = 0;
   #syncCompleted = 0;
@@ -72,7 +74,7 @@ export class LaneLink {
   #dirtySinceMs: number | undefined;
   /** When this node started waiting for a response from the peer. */
   #waitsSinceMs: number | undefined;
-  /** Attempts since the peer's last message. */
+  /** Number of retransmissions since the last message from the peer. */
   #attempts = 0;
   readonly #roundTrip = new RoundTrip();
   #lastReceived: { readonly remoteMs: number; readonly atMs: number } | undefined;
@@ -89,7 +91,7 @@ export class LaneLink {
     return this.#held;
   }
 
-  /** Number of the latest completed sync request. */
+  /** Sequence number of the latest completed sync request. */
   get syncCompleted(): number {
     return this.#syncCompleted;
   }
@@ -192,12 +194,16 @@ export class LaneLink {
 
   #hasUpdates(): boolean {
     const { length, top } = this.#lanes;
-    // A recovering node cannot raise its promise, and an unchanged promise need not be sent.
+    // The watermark needs to be sent only if it has advanced, which cannot happen while this node
+    // is recovering.
     const promise = Math.min(top, this.#lanes.promiseOf(this.#local));
     return this.#mustRespond || this.#sent < length || this.#promised < promise;
   }
 
-  /** Returns whether an acknowledgment, promise or sync response from the peer is outstanding. */
+  /**
+   * Returns whether this node is waiting for an acknowledgment, a watermark update or a sync
+   * response from the peer.
+   */
   #isAwaitingPeer(): boolean {
     const { length, top } = this.#lanes;
     return (

@@ -1,13 +1,13 @@
 /**
- * Multi-writer logs with a leaderless total order. Each node appends only to its own lane and
- * assigns each entry a slot from a Lamport clock (Lamport 1978, "Time, Clocks, and the Ordering of
- * Events in a Distributed System"). Slot and lane together form a unique offset that increases
- * within the lane.
+ * Multi-writer logs with a leaderless total order. Each node appends only to its own log, called a
+ * lane, and gives each entry a Lamport timestamp, called a slot (Lamport 1978, "Time, Clocks, and
+ * the Ordering of Events in a Distributed System"). Slot and lane together form a unique offset
+ * that increases within the lane.
  *
- * Entries become visible up to the watermark: the slot up to which all lanes are known to be
- * complete. To advance it, each node promises to use only slots above a given one, which its
- * Lamport clock guarantees anyway. Polls therefore return the same sequence on every node, and no
- * entry is ever inserted below a visible one.
+ * Each node announces a watermark: a promise to use only higher slots from then on, which its
+ * Lamport clock guarantees anyway. Entries become visible up to the lowest watermark of all nodes.
+ * Polls therefore return the same sequence on every node, and no entry is ever inserted before a
+ * visible one.
  *
  * @module
  */
@@ -18,20 +18,21 @@ export type LaneEntry =
   | readonly [kind: "r", slot: number, key: string, message: unknown]
   | readonly [kind: "c", slot: number, key: string, offset: number];
 
-/** Consecutive entries of a lane. */
+/** Consecutive entries from one node's log (lane). */
 export interface LaneBatch {
-  /** Lane index of the first entry. */
+  /** Index of the batch's first entry in that node's log. */
   readonly base: number;
   readonly entries: readonly LaneEntry[];
-  /** The lane has no entries at or below this slot after this batch. */
+  /** Watermark: all entries that follow this batch have a higher Lamport timestamp than this. */
   readonly promise: number;
-  /** Whether the batch reaches the end of the lane. */
+  /** Whether the batch extends to the end of that node's log. */
   readonly isWhole: boolean;
 }
 
 /**
- * Slots to skip after a restart: more than an hour of unreplicated entries at a million per second.
- * Offsets remain safe integers for 100,000 restarts in a 20-node cluster.
+ * Amount by which the Lamport clock jumps after a restart. It covers more than an hour of
+ * unreplicated entries at a million entries per second. Offsets remain safe integers for 100,000
+ * restarts in a 20-node cluster.
  */
 export const RESTART_SLOT_GAP = 2 ** 32;
 
@@ -47,15 +48,18 @@ export class LaneLog {
   readonly #lanes: readonly Lane[];
   readonly #local: number;
   readonly #replicatedOnly: boolean;
-  /** Whether recovery has finished. Until then, entries of the local lane may be missing. */
+  /** Whether recovery has finished. Until then, some of this node's own entries may be missing. */
   #isComplete = false;
   #clock = 0;
   #top = 0;
   /** Number of local entries that all nodes have. */
   #replicated = 0;
-  /** Highest offset sent locally, by key, including records that are not yet visible. */
+  /**
+   * Highest offset that this node has assigned for each key, including records that are not yet
+   * visible.
+   */
   readonly #sent = new Map<string, number>();
-  /** Highest fully replicated local commit, by key. */
+  /** For each key, the highest offset that was committed on this node and has reached all nodes. */
   readonly #replicatedCommits = new Map<string, number>();
 
   /**
@@ -69,7 +73,7 @@ export class LaneLog {
     this.#replicatedOnly = replicatedOnly;
   }
 
-  /** Highest slot of any known entry. */
+  /** Highest Lamport timestamp of any known entry. */
   get top(): number {
     return this.#top;
   }
@@ -86,17 +90,19 @@ export class LaneLog {
     return this.#lanes[lane]!.entries.length;
   }
 
-  /** Returns the slot up to which a lane is known to be complete. */
+  /**
+   * Returns a node's watermark: the Lamport timestamp up to which its log is known to be complete.
+   */
   promiseOf(lane: number): number {
     return lane === this.#local && this.#isComplete ? this.#clock : this.#lanes[lane]!.promise;
   }
 
   /**
-   * Ends recovery and allows appends. Call this once every peer has sent its copy of the local
-   * lane.
+   * Ends recovery and allows appends. Call this once every peer has sent its copy of this node's
+   * log.
    *
-   * @param mayHaveLostEntries Whether an earlier generation may have assigned offsets that no node
-   *   remembers. They must not be reused.
+   * @param mayHaveLostEntries Whether this node may have assigned offsets before a restart that no
+   *   node has stored. Those offsets must not be reused.
    */
   complete(mayHaveLostEntries: boolean): void {
     this.#isComplete = true;
@@ -104,7 +110,7 @@ export class LaneLog {
     this.#advanceWatermark();
   }
 
-  /** Appends a record to the local lane and returns its offset. */
+  /** Appends a record to this node's log and returns its offset. */
   send(key: string, message: unknown): number {
     this.#append(["r", this.#clock + 1, key, message]);
     const offset = this.#offsetOf(this.#clock, this.#local);
@@ -119,16 +125,17 @@ export class LaneLog {
     this.#advanceWatermark();
   }
 
-  /** Whether a commit of this offset would change nothing. */
+  /** Returns whether this offset or a higher one is already committed for `key`. */
   isCommitted(key: string, offset: number): boolean {
-    // Another node's commit may not be fully replicated, so only local ones count in that mode.
+    // With `replicatedOnly`, only local commits count, because another node's commit may not have
+    // reached all nodes yet.
     return (
       offset <=
       (this.#replicatedOnly ? (this.#replicatedCommits.get(key) ?? -1) : this.logs.committed(key))
     );
   }
 
-  /** Whether a record of this offset or above is known. */
+  /** Returns whether `key` has a known record at or above `offset`. */
   reaches(key: string, offset: number): boolean {
     return this.logs.reaches(key, offset) || offset <= (this.#sent.get(key) ?? -1);
   }
@@ -141,7 +148,10 @@ export class LaneLog {
     return { base, entries, promise, isWhole };
   }
 
-  /** Merges a batch into a lane. Returns false without merging if earlier entries are missing. */
+  /**
+   * Merges a batch into the local copy of a node's log. Returns false without merging if earlier
+   * entries are missing.
+   */
   merge(lane: number, { base, entries, promise }: LaneBatch): boolean {
     const { entries: existing } = this.#lanes[lane]!;
     if (base > existing.length) return false;

@@ -1,7 +1,7 @@
 /**
- * Session and recovery handling for one peer. On startup a node pulls all lanes, including its own,
- * from every peer before serving requests. Messages carry both session ids, so those of earlier
- * generations are ignored and no offset is assigned twice.
+ * Session and recovery handling for one peer. On startup, a node pulls all per-node logs (lanes),
+ * including its own, from every peer before it serves requests. Messages carry the session ids of
+ * both sides, so messages from before a restart are ignored and no offset is assigned twice.
  *
  * @module
  */
@@ -19,29 +19,32 @@ export const LANES_UNKNOWN_SESSION = "lanes_stranger";
 /** Range of random session ids, large enough to make collisions negligible. */
 const SESSIONS = 2 ** 48;
 
-/** Maximum entries per page, about 100 kB. */
+/** Maximum number of entries in one response to a recovery request, about 100 kB. */
 const PAGE_ENTRIES_MAX = 1000;
 
 /**
- * Initial retry delay for a pull, doubled on each attempt. It is short because, without a journal,
- * entries are lost if their only holder dies before recovery.
+ * Initial retry delay for a recovery request, doubled on each attempt. It is short because, without
+ * a journal, entries are lost if the only node that has them dies before recovery completes.
  */
 const PULL_MS_MIN = 100;
 const PULL_MS_MAX = 1600;
 
-/** Timeout for a pull request. */
+/** Timeout for a request that fetches a peer's entries during recovery. */
 const PULL_TIMEOUT_MS = 5000;
 
-/** Delay after a failed pull, which avoids a busy loop if the peer rejects it immediately. */
+/**
+ * Delay after a failed recovery request, which avoids a busy loop if the peer rejects requests
+ * immediately.
+ */
 const PULL_PAUSE_MS = 20;
 
 /**
- * Number of past peer sessions to remember. No message is expected to be delayed across more
- * restarts.
+ * Number of the peer's past session ids to remember. No message is expected to stay in flight
+ * across this many restarts.
  */
 const PAST_MAX = 1000;
 
-/** A lane message with the session ids of its sender and receiver. */
+/** A replication message with the session ids of its sender and receiver. */
 export interface SessionMessage extends LaneMessage {
   readonly from: number;
   readonly to: number;
@@ -49,14 +52,14 @@ export interface SessionMessage extends LaneMessage {
 
 export interface Pull {
   readonly session: number;
-  /** Number of entries that the requester has, by lane. */
+  /** Number of entries that the requester already has from each node's log. */
   readonly has: readonly number[];
 }
 
 interface PullResponse {
   readonly session: number;
   readonly parts: readonly (readonly [lane: number, batch: LaneBatch])[];
-  /** Entries of the requester's lane that the responder has. */
+  /** Number of the requester's own entries that the responder has. */
   readonly held: number;
   /** Whether the responder knows an earlier session of the requester. */
   readonly isKnown: boolean;
@@ -67,9 +70,9 @@ export interface PeerOptions {
   readonly lanes: LaneLog;
   readonly peer: string;
   readonly periodMs: number;
-  /** Persists the lanes. Called before any message that reports their contents. */
+  /** Persists the logs. Called before sending any message that reports their contents. */
   readonly save: () => void;
-  /** Called after a message may have changed the lanes. */
+  /** Called after handling a message that may have changed the logs. */
   readonly onChange: () => void;
 }
 
@@ -115,7 +118,10 @@ export class LanePeer {
     }
   }
 
-  /** Returns the next page for a pull, or `undefined` if the requester's session is superseded. */
+  /**
+   * Returns the next page of entries for a recovering peer, or `undefined` if the peer has since
+   * started a newer session.
+   */
   handlePull({ session, has }: Pull): (PullResponse & Content) | undefined {
     if (this.#past.has(session)) return undefined;
     const { lanes, save } = this.#options;
@@ -136,7 +142,7 @@ export class LanePeer {
     return { type: LANES_PULLED, session: this.#session, parts, held, isKnown };
   }
 
-  /** Handles a lane message. Returns false if the sender's session is unknown. */
+  /** Handles a replication message. Returns false if the sender's session is unknown. */
   receive(message: SessionMessage): boolean {
     if (message.to !== this.#session || !this.#isJoined) return true;
     if (message.from !== this.#remoteSession) return false;
@@ -205,7 +211,7 @@ export class LanePeer {
     return node.ids.map((_, lane) => lanes.lengthOf(lane));
   }
 
-  /** Merges a page and returns whether it was the last. */
+  /** Merges a page of recovered entries and returns whether it was the last page. */
   #mergePage({ session, parts, held, isKnown }: PullResponse): boolean {
     const { lanes } = this.#options;
     const isLast = parts.every(([lane, batch]) => lanes.merge(lane, batch) && batch.isWhole);

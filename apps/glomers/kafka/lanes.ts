@@ -35,13 +35,19 @@ import type { LogService } from "./requests.ts";
 import { commitPastEndError, serveLogs } from "./requests.ts";
 import { oneOf, parseOptions, integerOption } from "../../../robots/node/options.ts";
 
-/** Longer periods are too slow for useful replication. */
+/**
+ * Upper bound on the batching interval. A longer interval would make replication too slow to be
+ * useful.
+ */
 const PERIOD_MS_MAX = 5000;
 
 /** Sentinel for an unset period, since 0 is a valid value. */
 const UNSET = -1;
 
-/** Default periods. `--ack all` uses a shorter one because every send waits for a batch. */
+/**
+ * Default batching intervals. `--ack all` uses a shorter one because every send waits for the next
+ * batch.
+ */
 const PERIOD_MS = { local: 50, all: 20 } as const;
 
 const OPTIONS = {
@@ -56,15 +62,15 @@ const OPTIONS = {
 };
 
 /** Timeout for querying all nodes: two round trips at 100 ms per hop, plus one retransmission. */
-const LISTING_MS_MAX = 1500;
+const LIST_OFFSETS_TIMEOUT_MS = 1500;
 
 /** How long a request may wait for recovery; one second less than the client timeout. */
-const JOINING_MS_MAX = 4000;
+const RECOVERY_TIMEOUT_MS = 4000;
 
 /** Maximum number of sends and commits waiting for replication. */
 const WAITING_MAX = 100_000;
 
-/** A request that waits until `isDone`. */
+/** A pending request that completes once `isDone` returns true. */
 interface Waiting {
   readonly isDone: () => boolean;
   readonly resolve: () => void;
@@ -84,9 +90,13 @@ export default (node: Node): void => {
   const flushPeers = (): void => {
     for (const peer of peers.values()) peer.flush();
   };
-  /** Must be called after every change. */
+  /**
+   * Must be called after every change to the logs so that waiting requests and replication can
+   * proceed.
+   */
   const onChange = (): void => {
-    // A single node never sends a batch, which normally triggers the save.
+    // Entries are normally saved just before a batch is sent, but a node without peers never sends
+    // one.
     if (links.length === 0) save();
     lanes.markReplicated(replicatedCount());
     let done = 0;
@@ -101,13 +111,14 @@ export default (node: Node): void => {
   const joiners = [...peers.values()];
   const links = joiners.map(({ link }) => link);
   const replicatedCount = (): number => Math.min(lanes.length, ...links.map(({ held }) => held));
-  // Expose restored entries now, since a single node receives no message that would trigger this.
+  // Make the restored entries visible now, because a node without peers receives no message that
+  // would trigger this.
   onChange();
 
   const joinAll = async (): Promise<void> => {
     await Promise.all(joiners.map((peer) => peer.join()));
     lanes.complete(joiners.some(({ wasKnown }) => wasKnown));
-    // Recovery is complete, so send the promises that peers may be waiting for.
+    // Recovery is complete, so send the watermark that peers may be waiting for.
     onChange();
   };
 
@@ -137,7 +148,7 @@ export default (node: Node): void => {
           resolve();
         },
       };
-      const cancel = node.after(LISTING_MS_MAX, () => {
+      const cancel = node.after(LIST_OFFSETS_TIMEOUT_MS, () => {
         listers.delete(lister);
         reject(unavailable("timed out waiting for a peer"));
       });
@@ -187,7 +198,7 @@ function afterRecovery(node: Node, joining: Promise<void>, logs: LogService): Lo
   let isReady = false;
   const waitUntilReady = async (): Promise<void> => {
     const isJoined = joining.then(() => true);
-    isReady ||= await Promise.race([isJoined, node.sleep(JOINING_MS_MAX).then(() => false)]);
+    isReady ||= await Promise.race([isJoined, node.sleep(RECOVERY_TIMEOUT_MS).then(() => false)]);
     if (!isReady)
       throw node.error(
         "temporarily-unavailable",

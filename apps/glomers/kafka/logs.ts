@@ -61,7 +61,9 @@ export class KeyLogs {
     return Object.fromEntries(polled);
   }
 
-  /** Returns whether the log has a message at or above `offset`, which a commit requires. */
+  /**
+   * Returns whether the log has a message at or above `offset`. Only such offsets can be committed.
+   */
   reaches(key: string, offset: number): boolean {
     return offset < this.end(key);
   }

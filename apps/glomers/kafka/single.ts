@@ -1,5 +1,5 @@
 /**
- * Kafka on one node (challenge 5a): logs in memory, offsets without gaps.
+ * Kafka on one node (challenge 5a). Logs are kept in memory, and offsets are consecutive.
  *
  * @module
  */

@@ -15,8 +15,8 @@ import type { RaftState } from "./state.ts";
 const BATCH_MAX = 1000;
 
 /**
- * Heartbeat intervals after which an unacknowledged batch is considered lost. Must exceed a round
- * trip.
+ * Number of heartbeat intervals after which an unacknowledged batch is considered lost. Together
+ * they must last longer than a round trip.
  */
 const RESEND_HEARTBEATS = 2;
 
@@ -75,7 +75,8 @@ export class Leadership<Ticket> {
     if (follower === undefined) return;
     const { commit } = this.#options.state;
     follower.notifyIndex = commit;
-    // Otherwise wait: the follower cannot use the commit index until the in-flight batch arrives.
+    // If the follower is still waiting for the batch with the committed entry, it cannot use the
+    // commit index yet.
     if (follower.match >= commit || !this.#isWaiting(follower, nowMs)) this.send(peer, nowMs);
   }
 
@@ -113,7 +114,7 @@ export class Leadership<Ticket> {
     follower.round = Math.max(follower.round, response.round);
     const isAwaited = follower.inFlight?.round === response.round;
     if (response.agreed) follower.advance(response.index);
-    // Ignore rejections of earlier rounds, which are stale.
+    // Act only on a rejection of the batch in flight. Rejections of earlier messages are stale.
     else if (isAwaited) follower.retreat(response.index);
     if (isAwaited || follower.match >= (follower.inFlight?.upTo ?? Infinity))
       follower.inFlight = undefined;
@@ -132,7 +133,10 @@ export class Leadership<Ticket> {
     this.beginReads(nowMs);
   }
 
-  /** Starts a confirmation round for queued reads. Call this whenever the commit index advances. */
+  /**
+   * Starts a round of heartbeats that confirms leadership for the queued reads. Call this whenever
+   * the commit index advances.
+   */
   beginReads(nowMs: number): void {
     const { term, state } = this.#options;
     const index = state.commit;

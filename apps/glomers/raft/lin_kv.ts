@@ -10,7 +10,7 @@ import { ERROR_CODES, type ErrorName } from "../../../robots/node/message.ts";
 import type { Content, Node } from "../../../robots/node/node.ts";
 import { RaftService, type ServiceMachine } from "./service.ts";
 
-/** Just under the one-second timeout of lin-kv clients. */
+/** Requests time out just before the one-second timeout of lin-kv clients expires. */
 const REQUEST_TIMEOUT_MS = 900;
 
 /** Register updates, encoded as tuples to keep log entries small. */

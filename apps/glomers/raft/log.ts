@@ -78,8 +78,8 @@ export class RaftLog {
   }
 
   /**
-   * Returns whether a log with this last index and term is at least as up to date as this one
-   * (section 5.4.1).
+   * Returns whether a log with the given last index and term is at least as up to date as this one
+   * (Raft paper, section 5.4.1).
    */
   isCoveredBy(lastIndex: number, lastTerm: number): boolean {
     if (lastTerm !== this.lastTerm) return lastTerm > this.lastTerm;

@@ -26,7 +26,7 @@ export class RaftOutbox<T> {
     return this.#items.size;
   }
 
-  /** Lowest request number that has not finished. */
+  /** Sequence number of the oldest unfinished request. */
   get firstOpen(): number {
     const [first = this.#lastNumber + 1] = this.#items.keys();
     return first;
@@ -39,8 +39,8 @@ export class RaftOutbox<T> {
   }
 
   /**
-   * Returns the requests that are new to this leader or unanswered for `resendMs`, and marks them
-   * as sent.
+   * Returns the requests that have not been sent to this leader or have gone unanswered for
+   * `resendMs`, and marks them as sent.
    */
   due(leader: LeaderRef, resendMs: number, nowMs: number): [number: number, value: T][] {
     const due: [number, T][] = [];

@@ -12,14 +12,14 @@ export interface AppendBatch {
 }
 
 export class FollowerProgress {
-  /** The next entry to send. */
+  /** Index of the next log entry to send. */
   next: number;
   /** Highest index known to be replicated on the follower. */
   match = 0;
-  /** Latest round that the follower acknowledged. */
+  /** Sequence number of the latest message that the follower has acknowledged. */
   round = 0;
   lastResponseMs: number;
-  /** When the last message was sent. */
+  /** Time at which the last message was sent to the follower. */
   sentMs = -Infinity;
   /** The in-flight batch, which must be acknowledged before another is sent. */
   inFlight: AppendBatch | undefined;

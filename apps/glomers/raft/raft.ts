@@ -22,7 +22,8 @@ import { majorityOf } from "./progress.ts";
 import { RaftState, type RaftStateOptions, type StateMachine } from "./state.ts";
 
 /**
- * Maximum uncommitted entries; more than clients can submit before an isolated leader steps down.
+ * Maximum number of uncommitted entries. It exceeds what clients can submit before an isolated
+ * leader steps down.
  */
 export const UNCOMMITTED_MAX = 10_000;
 
@@ -65,7 +66,7 @@ export class Raft<Ticket> {
   #voters = new Set<string>();
   /** Time of the last message from a leader. */
   #leaderContactMs = -Infinity;
-  /** When the next election begins. */
+  /** Time at which the next election begins. */
   #dueMs: number;
 
   constructor(options: RaftOptions<Ticket>, nowMs: number) {
@@ -255,7 +256,8 @@ export class Raft<Ticket> {
     const prevIndex = append.prevIndex + known;
     const prevTerm = known === 0 ? append.prevTerm : log.base.term;
     if (log.termAt(prevIndex) !== prevTerm) {
-      // On a conflict, suggest the commit index, up to which the logs must match.
+      // On a conflict, tell the leader to retry from the commit index, because the logs must match
+      // up to there.
       this.#rejectAppend(from, append, prevIndex > log.lastIndex ? log.lastIndex : commit);
       return;
     }

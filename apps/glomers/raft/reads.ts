@@ -20,7 +20,7 @@ export class RaftReads<Ticket> {
     this.#waiting.push(ticket);
   }
 
-  /** Whether a round should begin. */
+  /** Whether reads are queued and no leadership confirmation is in progress. */
   get areWaiting(): boolean {
     return this.#waiting.length > 0 && this.#inFlight === undefined;
   }

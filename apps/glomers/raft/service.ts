@@ -47,7 +47,7 @@ const RESEND_MS = 250;
 /** Maximum pending requests per node, which bounds memory use. */
 const WAITING_MAX = 10_000;
 
-/** Disk file that stores the generation counter. The name is part of the stored format. */
+/** Name of the file that counts this node's restarts. The name is part of the stored format. */
 const GENERATIONS = "lives";
 
 /** Upper bound for the timing options. */
@@ -158,7 +158,8 @@ export class RaftService {
     );
     node.on<Omit<Ticket, "node"> & { readonly index: number }>("raft_readable", ({ src, body }) =>
       this.#fromPeer(src, () => {
-        // Request numbers restart in each generation, so ignore responses for earlier ones.
+        // Request numbers are reused after a restart, so ignore responses to requests made before
+        // the restart.
         if (body.generation === this.#generation) this.#onReadIndex(body.numbers, body.index);
       }),
     );

@@ -16,12 +16,14 @@ export type RequestId = readonly [node: string, generation: number, number: numb
 interface Session {
   readonly generation: number;
   open: number;
-  /** Numbers of applied requests at or above `open`. */
+  /**
+   * Sequence numbers of the applied requests, starting from the oldest unfinished request (`open`).
+   */
   readonly done: Set<number>;
 }
 
 export class RaftSessions {
-  /** Session of each node's latest generation. */
+  /** The current session of each node. A restart begins a new session. */
   readonly #sessions = new Map<string, Session>();
 
   /** Returns true and marks the request as applied, unless it is a duplicate or stale. */
@@ -31,8 +33,8 @@ export class RaftSessions {
       session = { generation, open: 0, done: new Set() };
       this.#sessions.set(node, session);
     }
-    // Requests from earlier generations can no longer be deduplicated, and no client is waiting for
-    // them.
+    // Reject requests made before the node restarted: they can no longer be deduplicated, and no
+    // client is waiting for them.
     if (generation < session.generation || number < session.open || session.done.has(number))
       return false;
     session.done.add(number);

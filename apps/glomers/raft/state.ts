@@ -11,7 +11,10 @@ import type { Ballot, PersistedState, RaftStorage } from "./storage.ts";
 
 /** The state machine to which committed commands are applied. */
 export interface StateMachine {
-  /** Applies a committed command. Called once per command and generation, in log order. */
+  /**
+   * Applies a committed command. Commands are applied once each, in log order, and replayed after a
+   * restart.
+   */
   apply(command: Json): void;
   /** Returns a copy of the state that later commands do not modify. */
   snapshot(): Json;
@@ -24,7 +27,10 @@ export interface RaftStateOptions {
   readonly memory: PersistedState;
   readonly storage: RaftStorage;
   readonly machine: StateMachine;
-  /** Number of applied entries that triggers a snapshot and compaction of half of them. */
+  /**
+   * Once the log holds this many applied entries, a snapshot is taken and half of them are
+   * discarded.
+   */
   readonly logMax: number;
 }
 

@@ -9,7 +9,7 @@ import { type Json, stringifyJson } from "../../../robots/engine/json.ts";
 import type { Content, Node } from "../../../robots/node/node.ts";
 import { RaftService, type ServiceMachine } from "../raft/service.ts";
 
-/** Just under the five-second timeout of transaction clients. */
+/** Requests time out just before the five-second timeout of transaction clients expires. */
 const REQUEST_TIMEOUT_MS = 4500;
 
 /** A read (with a `null` value) or an append. Keys may be any JSON value. */

@@ -20,7 +20,7 @@ export type TxnStep = readonly [f: "r" | "w", key: unknown, value: unknown];
 export class TxnReplica {
   readonly registers: TxnRegister;
 
-  /** @param name Writer name, unique across nodes and generations. */
+  /** @param name Writer name that is unique across nodes and restarts. */
   constructor(name: string) {
     this.registers = new TxnRegister(name);
   }

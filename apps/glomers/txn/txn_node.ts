@@ -15,13 +15,13 @@ import { generationName } from "../../../robots/gossip/generation_name.ts";
 import { parseTransaction, TxnReplica } from "./replica.ts";
 
 /**
- * Batching interval: dozens of transactions per message at 1,000 per second. A longer one mainly
- * adds lag.
+ * Batching interval. At 1,000 transactions per second, each message carries dozens of them. A
+ * longer interval would mainly add replication lag.
  */
 const PUSH_MS = 50;
 
 export function txnNode(node: Node): void {
-  // Use a per-generation name, because transaction numbers restart after a kill.
+  // Use a new writer name after each restart, because transaction numbers start over.
   const replica = new TxnReplica(generationName(node));
   const gossip = startGossip(
     node,

@@ -1,5 +1,6 @@
 /**
- * Leaderboard table: shows the top players, a player's neighbors, or search results.
+ * Leaderboard table that shows the top players, the players ranked near a given player, or search
+ * results.
  *
  * @module
  */

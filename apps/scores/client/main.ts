@@ -30,7 +30,8 @@ function start(): void {
     for (const kind of ["reset", "player"]) events.addEventListener(kind, onChange);
   };
   document.addEventListener("visibilitychange", () => {
-    // Browsers allow only six connections per host across all tabs.
+    // Close the stream while the tab is hidden, because browsers allow only six connections per
+    // host across all tabs.
     if (document.hidden) events?.close();
     onChange();
   });

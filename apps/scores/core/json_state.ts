@@ -10,8 +10,8 @@ import type { Json } from "../../../robots/mesh/values.ts";
 import { digitsOf, isPlayerId, type Player, type TimedScore, timeOf } from "./player.ts";
 
 /**
- * Latest accepted timestamp in nanoseconds (year 2255). JSON peers store int64, and later writes
- * need headroom.
+ * Latest accepted timestamp in nanoseconds (year 2255). Peers that gossip JSON store timestamps as
+ * int64, and there must be room for later writes.
  */
 const TIMESTAMP_MAX = 9n * 10n ** 18n;
 

@@ -27,8 +27,8 @@ export class Scoreboard {
   readonly #ranking = new Ranking<Player>(compareRanks, ({ score }) => -score);
   readonly #listeners: ScoreListener[] = [];
   /**
-   * Deletion times. JSON peers never learn of deletions and would otherwise resurrect deleted
-   * players.
+   * Time at which each player was deleted. Peers that only gossip JSON never learn of deletions and
+   * would otherwise resurrect deleted players.
    */
   readonly #tombstones = new Map<string, Time>();
   /** Cached sorted ids, invalidated when a player is added or removed. */
@@ -142,7 +142,10 @@ export class Scoreboard {
   }
 }
 
-/** Detects no-op changes, which the mesh emits for redundant writes and collected tombstones. */
+/**
+ * Returns whether two scores are identical. The mesh also emits change events for redundant writes
+ * and garbage-collected tombstones.
+ */
 function isSame(a: TimedScore | undefined, b: TimedScore | undefined): boolean {
   return a?.score === b?.score && a?.atMs === b?.atMs && a?.nanos === b?.nanos;
 }

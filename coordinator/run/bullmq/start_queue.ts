@@ -1,8 +1,8 @@
 /**
- * The queue of robot start requests: short, idempotent BullMQ jobs that any host can process. A job
- * only starts the robot instead of running as long as it does, because BullMQ fails a job whose
- * worker is killed twice. Jobs are never delayed, since delays would compare the clocks of
- * different machines.
+ * Queue of requests to start robots. Each request is a short, idempotent BullMQ job that any host
+ * can process. A job completes as soon as its robot has started, because BullMQ would fail a
+ * long-running job whose worker is killed twice. Jobs are never delayed, since BullMQ delays rely
+ * on synchronized clocks.
  *
  * @module
  */
@@ -24,13 +24,16 @@ const LOCK_MS = 2000;
 /** Effectively unlimited: jobs are idempotent, so a stalled job is always safe to retry. */
 const STALLS_MAX = 1000;
 
-/** A full host returns the job to the queue and waits this long before taking another. */
+/**
+ * A host with no spare capacity returns the job to the queue and waits this long before taking
+ * another.
+ */
 const FULL_BACKOFF_MS = 200;
 
-const CLOSE_MS_MAX = 1000;
+const CLOSE_TIMEOUT_MS = 1000;
 
 /** Timeout for adding jobs. BullMQ itself would wait for Redis forever. */
-const ADD_MS_MAX = 3000;
+const ENQUEUE_TIMEOUT_MS = 3000;
 
 /** The result of a start job. */
 export type StartOutcome = "started" | "running" | "full" | "ended";
@@ -70,16 +73,19 @@ export class StartQueue {
         opts: { jobId: jobId(robot), removeOnComplete: true, removeOnFail: true },
       })),
     );
-    await withDeadline(added, ADD_MS_MAX, "enqueuing start jobs");
+    await withDeadline(added, ENQUEUE_TIMEOUT_MS, "enqueuing start jobs");
   }
 
   async close(): Promise<void> {
-    await withDeadline(this.#queue.close(), CLOSE_MS_MAX, "closing a queue").catch(() => {});
+    await withDeadline(this.#queue.close(), CLOSE_TIMEOUT_MS, "closing a queue").catch(() => {});
     await close(this.#redis);
   }
 }
 
-/** Processes start jobs. `ensure` must be fast and idempotent. */
+/**
+ * Worker that processes the jobs that start robots. Its `ensure` callback must be fast and
+ * idempotent.
+ */
 export class StartWorker {
   readonly #worker: Worker<{ robot: RobotId }>;
   readonly #redis: Redis;
@@ -101,7 +107,8 @@ export class StartWorker {
       connection: this.#redis,
       concurrency: CONCURRENCY,
       drainDelay: 1,
-      // Keep the lock short, so that another host takes over quickly if this one dies during a job.
+      // Use a short lock duration so that another host takes over quickly if this one dies during a
+      // job.
       lockDuration: LOCK_MS,
       stalledInterval: LOCK_MS / 2,
       maxStalledCount: STALLS_MAX,
@@ -112,8 +119,8 @@ export class StartWorker {
   }
 
   async close(): Promise<void> {
-    // Let active jobs finish, or they would stay locked.
-    await withDeadline(this.#worker.close(), CLOSE_MS_MAX, "closing a worker").catch(() => {});
+    // Wait for active jobs to finish so that their locks are released.
+    await withDeadline(this.#worker.close(), CLOSE_TIMEOUT_MS, "closing a worker").catch(() => {});
     await close(this.#redis);
   }
 }

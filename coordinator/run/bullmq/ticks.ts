@@ -17,20 +17,20 @@ import { close, connect } from "../../../robots/redis/connect.ts";
 /** Shortest tick interval that BullMQ can sustain, since each job takes a few round trips. */
 export const BULLMQ_PERIOD_MS_MIN = 10;
 
-/** How often the age of the last tick is checked. */
+/** How often the watchdog checks whether a tick is overdue. */
 const WATCHDOG_MS = 200;
 
 /** The scheduler is considered lost when a tick is overdue by this much. */
 const LATE_MS = 600;
 
 /**
- * Maximum backoff multiplier between repairs. Without backoff, each repair on a busy machine would
- * interrupt the previous one.
+ * Maximum backoff multiplier between attempts to recreate the scheduler. Without backoff, each
+ * attempt on a busy machine would interrupt the previous one.
  */
 const BACKOFF_FACTOR_MAX = 10;
 
 /** Timeout for closing a client, which can hang while Redis is unavailable. */
-const CLOSE_MS_MAX = 1000;
+const CLOSE_TIMEOUT_MS = 1000;
 
 const SCHEDULER = "tick";
 
@@ -43,14 +43,14 @@ export interface TicksOptions {
   /** Called for each tick with its scheduled time on the local clock. */
   readonly onTick: (dueAtMs: number) => void;
   /**
-   * Called in place of overdue ticks, typically on a busy machine, so that the process can keep
-   * gossiping.
+   * Called when a tick is overdue, typically on a busy machine, so that the process can keep
+   * gossiping without it.
    */
   readonly onLate?: () => void;
   readonly logger: Logger;
 }
 
-/** The BullMQ clients, which are replaced together during a repair. */
+/** The BullMQ queue and worker, which the watchdog replaces together if ticks stop arriving. */
 interface TickClients {
   readonly queue: Queue;
   readonly worker: Worker;
@@ -92,7 +92,7 @@ export class Ticks {
     const clients = this.#clients;
     if (clients === undefined) return;
     const removed = clients.queue.removeJobScheduler(SCHEDULER);
-    await withDeadline(removed, CLOSE_MS_MAX, "removing the scheduler").catch(() => {});
+    await withDeadline(removed, CLOSE_TIMEOUT_MS, "removing the scheduler").catch(() => {});
     await this.#closeClients(clients);
   }
 
@@ -172,14 +172,14 @@ export class Ticks {
 
   async #closeClients({ queue, worker, redis }: TickClients): Promise<void> {
     const closing = Promise.all([worker.close(true), queue.close()]);
-    await withDeadline(closing, CLOSE_MS_MAX, "closing the tick clients").catch(() => {});
+    await withDeadline(closing, CLOSE_TIMEOUT_MS, "closing the tick clients").catch(() => {});
     await close(redis);
   }
 }
 
 /**
- * Returns a job's scheduled time. `job.delay` is reset to 0 before the job runs, so use its
- * options.
+ * Returns a job's scheduled time. Reads `job.opts.delay` because BullMQ resets `job.delay` to 0
+ * before the job runs.
  */
 function dueTimeMs(job: Job): number {
   return job.timestamp + (job.opts.delay ?? 0);

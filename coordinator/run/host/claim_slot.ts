@@ -1,5 +1,6 @@
 /**
- * Claims a slot for a standalone robot: a free slot if there is one, otherwise a new slot.
+ * Claims a slot (a robot name and its lease) for a standalone robot. Creates a new slot if none is
+ * free.
  *
  * @module
  */
@@ -13,16 +14,19 @@ import { sortRobots } from "./robot_order.ts";
 /** Polling interval while waiting for a free slot. */
 const POLL_MS = 100;
 
-/** Maximum number of new names to try, which is also how many robots can join concurrently. */
-const JOIN_TRIES_MAX = 1000;
+/**
+ * Maximum number of robot names to try when joining. This also limits how many robots can join
+ * concurrently.
+ */
+const JOIN_ATTEMPTS_MAX = 1000;
 
 /** After this long, every lease has either been renewed or expired. */
-const SETTLED_MS_MAX = LEASE_MS + 2 * RENEW_MS;
+const LEASE_SETTLE_TIMEOUT_MS = LEASE_MS + 2 * RENEW_MS;
 
 export interface SlotClaimant {
   readonly store: RunStore;
   readonly leases: Leases;
-  /** The holder name stored in the lease. */
+  /** Identifier of this process, stored in the lease as its holder. */
   readonly holder: string;
   /**
    * Name of this machine. Leases of dead local processes are taken over without waiting for expiry.
@@ -30,10 +34,10 @@ export interface SlotClaimant {
   readonly hostName: string;
 }
 
-/** A slot whose lease this process holds. */
+/** A robot name for which this process holds the lease. */
 export interface Slot {
   readonly robot: RobotId;
-  /** Highest generation number that is known to have been used. */
+  /** Highest generation number (start count) that this robot is known to have used. */
   readonly lastGeneration: number;
 }
 
@@ -52,13 +56,13 @@ export async function claimAnySlot(claimant: SlotClaimant): Promise<Slot> {
     const slot = await claimFreeSlot(claimant);
     if (slot !== undefined) return slot;
     const elapsedMs = performance.now() - startedMs;
-    if (elapsedMs > SETTLED_MS_MAX || (await allRenewedWithin(claimant, elapsedMs))) break;
+    if (elapsedMs > LEASE_SETTLE_TIMEOUT_MS || (await allRenewedWithin(claimant, elapsedMs))) break;
     await sleep(POLL_MS);
   }
   return createSlot(claimant);
 }
 
-/** Claims a specific slot. Returns `undefined` if another process holds it. */
+/** Acquires the lease for a specific robot. Returns `undefined` if another process holds it. */
 export async function claimSlot(claimant: SlotClaimant, robot: RobotId): Promise<Slot | undefined> {
   const { store, leases, holder } = claimant;
   const [entry, holders] = await Promise.all([
@@ -66,7 +70,8 @@ export async function claimSlot(claimant: SlotClaimant, robot: RobotId): Promise
     leases.holders([robot]),
   ]);
   if (!(await tryAcquire(claimant, robot, holders.get(robot)))) return undefined;
-  // A lease left by an earlier process with the same id may be about to expire.
+  // Renew immediately, because a lease inherited from an earlier process with the same ID may be
+  // about to expire.
   await leases.renew(new Map([[robot, holder]]));
   return { robot, lastGeneration: entry?.generation ?? 0 };
 }
@@ -94,14 +99,18 @@ async function claimFreeSlot(claimant: SlotClaimant): Promise<Slot | undefined> 
 }
 
 /**
- * Ranks free slots: previously held on this machine first, then slots with a share, then the rest.
+ * Returns the priority of a free robot slot (lower is better). Slots previously held on this
+ * machine come first, followed by slots that have a share of the secret.
  */
 function rankOf(holder: string | undefined, hasShare: boolean): number {
   if (holder !== undefined) return 0;
   return hasShare ? 1 : 2;
 }
 
-/** A lease with our own host name and PID was left by a previous start of this container. */
+/**
+ * Checks whether a lease can be taken. A lease with our own host name and PID counts as free,
+ * because it was left behind before this container restarted.
+ */
 function isFree({ holder: own, hostName }: SlotClaimant, holder: string | undefined): boolean {
   return holder === undefined || holder === own || isDeadLocalProcess(holder, hostName);
 }
@@ -118,7 +127,10 @@ async function tryAcquire(
   return claimant.leases.acquire(robot, claimant.holder);
 }
 
-/** Checks whether the lease of every non-failed slot was renewed within the last `sinceMs`. */
+/**
+ * Checks whether every robot's lease was renewed within the last `sinceMs`, ignoring robots marked
+ * as failed.
+ */
 async function allRenewedWithin({ store }: SlotClaimant, sinceMs: number): Promise<boolean> {
   const [slots, roster] = await Promise.all([store.slots(), store.roster()]);
   const pipeline = store.redis.pipeline();
@@ -133,17 +145,20 @@ async function allRenewedWithin({ store }: SlotClaimant, sinceMs: number): Promi
   });
 }
 
-/** Creates a new slot. Acquiring its lease first ensures that no two robots get the same name. */
+/**
+ * Adds a robot to the run under a new name. Acquiring its lease first ensures that no two robots
+ * get the same name.
+ */
 async function createSlot(claimant: SlotClaimant): Promise<Slot> {
   const { store } = claimant;
   const slots = new Set<string>(await store.slots());
   let number = slots.size;
-  for (let tries = 0; tries < JOIN_TRIES_MAX; tries++) {
+  for (let tries = 0; tries < JOIN_ATTEMPTS_MAX; tries++) {
     number += 1;
     const robot = robotId(`r${number}`);
     if (slots.has(robot)) continue;
     const slot = await claimSlot(claimant, robot);
     if (slot !== undefined) return slot;
   }
-  throw new Error(`cannot join the run: ${JOIN_TRIES_MAX} consecutive robot names are taken`);
+  throw new Error(`cannot join the run: ${JOIN_ATTEMPTS_MAX} consecutive robot names are taken`);
 }

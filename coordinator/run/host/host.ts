@@ -13,7 +13,7 @@ import type { Logger, LogLevel } from "../../../robots/platform/logger.ts";
 import { retryFor, sleep } from "../../../robots/platform/deadline.ts";
 import { close, connect, whenReady } from "../../../robots/redis/connect.ts";
 import { fairShares } from "../policy/fair_share.ts";
-import { type HostedRobot, HostedRobots, STOP_MS_MAX } from "../policy/hosted_robots.ts";
+import { type HostedRobot, HostedRobots, STOP_TIMEOUT_MS } from "../policy/hosted_robots.ts";
 import type { ControlCommand } from "./control.ts";
 import { appendEvents } from "../../../robots/redis/event_stream.ts";
 import { HostRegistry } from "./host_registry.ts";
@@ -66,7 +66,7 @@ export class Host {
   #keeper: LeaseKeeper | undefined;
   #closed: Promise<void> | undefined;
 
-  /** Resolves when the run ends or is overdue, or when the host is closed. */
+  /** Resolves when the run ends or overruns its timeout, or when the host is closed. */
   readonly ended: Promise<void> = this.#ended.promise;
 
   constructor(options: HostOptions) {
@@ -75,8 +75,8 @@ export class Host {
     this.#redis = connect(options.redisUrl, { role: "commands", name: "hearsay-host" });
     this.#store = new RunStore(this.#redis, options.run);
     this.#leases = new Leases(this.#redis, this.#store.keys);
-    const me = { id: this.#id, capacity: options.capacity };
-    this.#registry = new HostRegistry(this.#redis, this.#store.keys, me);
+    const localHost = { id: this.#id, capacity: options.capacity };
+    this.#registry = new HostRegistry(this.#redis, this.#store.keys, localHost);
     this.#robots = new HostedRobots({
       nowMs: monotonicNowMs,
       random: seededRandom(this.#id),
@@ -106,8 +106,8 @@ export class Host {
       const queue = this.#store.keys.ticks(this.#id);
       const onLate = (): void => onTick(Date.now());
       this.#ticks = new Ticks({ ...bull, queue, everyMs, onTick, onLate });
-      // Not awaited: BullMQ would block during a Redis outage, and the watchdog repairs a failed
-      // start.
+      // Do not await this call, because BullMQ blocks during a Redis outage. If it fails, the
+      // watchdog restarts the ticks.
       this.#ticks.start().catch(() => {});
     }
     const keeper = new LeaseKeeper({
@@ -164,7 +164,7 @@ export class Host {
     const { held, children } = this.#robots;
     for (const child of children) child.stop();
     const all = Promise.all(children.map((child) => child.exited));
-    await Promise.race([all, sleep(STOP_MS_MAX)]);
+    await Promise.race([all, sleep(STOP_TIMEOUT_MS)]);
     for (const child of children) child.kill();
     await all;
     await Promise.all([this.#worker?.close(), this.#queue?.close(), this.#ticks?.close()]);
@@ -182,7 +182,7 @@ export class Host {
     for (const robot of robots) await this.#leases.release(robot, this.#id);
   }
 
-  /** Handles a start job. */
+  /** Handles a queued request to start a robot. */
   async #ensure(robot: RobotId): Promise<StartOutcome> {
     const decision = this.#robots.request(robot);
     if (decision !== "start") return decision;
@@ -222,7 +222,7 @@ export class Host {
     child: RobotChild,
     exit: ChildExit,
   ): Promise<void> {
-    // A robot only exits cleanly on its own after seeing the run end.
+    // A clean exit that the host did not request means that the robot saw the run end.
     if (exit.code === EXIT_STOPPED && record.state === "running") this.#robots.end();
     if (exit.code === EXIT_SUPERSEDED) this.#robots.leaseLost(record.robot);
     const next = this.#robots.exited(record, exit.uptimeMs);
@@ -241,7 +241,7 @@ export class Host {
     void this.#report(record.robot, child.generation, "died", signal ?? `exit code ${code}`).catch(
       () => {},
     );
-    // If Redis is unavailable, a host will adopt the robot once its lease expires.
+    // If Redis is unavailable, a host will restart the robot once its lease expires.
     await this.#updateRoster(child, state).catch(() => {});
     if (next === "failed") await this.#leases.release(record.robot, this.#id).catch(() => {});
   }
@@ -261,7 +261,7 @@ export class Host {
   }
 
   async #restoreAfterDataLoss(): Promise<void> {
-    // If a robot saw the run end, do not restore the run as still running.
+    // If a robot has already seen the run end, restore the state as `won` instead of `running`.
     const state = this.#robots.isOver ? "won" : "running";
     await this.#store.restore({ ...this.#run, state }, this.#robots.shares, async () => {
       for (const child of this.#robots.children) await this.#updateRoster(child, "running");
@@ -273,7 +273,7 @@ export class Host {
     this.#options.logger.info({ event: `${command.command}-executed`, robot: command.robot });
   }
 
-  /** Computes this host's fair share, and moves surplus robots to other hosts. */
+  /** Computes how many robots this host should run and moves any surplus to other hosts. */
   async #balance(robots: readonly RobotId[]): Promise<void> {
     const hosts = await this.#registry.announce(monotonicNowMs());
     // After data loss, Redis may list fewer robots than the run has.
@@ -289,7 +289,7 @@ export class Host {
       await this.#leases.release(robot, this.#id);
       await this.#queue!.ensure([robot]);
     } catch (error) {
-      // If Redis is unavailable, a host will adopt the robot once its lease expires.
+      // If Redis is unavailable, a host will restart the robot once its lease expires.
       this.#options.logger.debug({ event: "robot-requeue-failed", robot, error: String(error) });
     }
   }

@@ -4,7 +4,7 @@
  * @module
  */
 
-/** Returns the holder name of this process. */
+/** Returns the name under which this process holds leases. */
 export function ownHolder(hostName: string): string {
   return `${hostName}/${process.pid}`;
 }

@@ -11,7 +11,10 @@ import type { RunKeys } from "../../../robots/redis/keys.ts";
 /** Lease TTL, which determines how long a dead host's robots stay down. */
 export const LEASE_MS = 3000;
 
-/** Maximum renewal interval. It allows five attempts before a lease expires. */
+/**
+ * Maximum interval between lease renewals. This allows five renewal attempts before a lease
+ * expires.
+ */
 export const RENEW_MS = 500;
 
 /**
@@ -45,7 +48,9 @@ export class Leases {
     return (await this.#redis.get(key)) === holder;
   }
 
-  /** Renews leases; returns the robots whose lease another process holds now. */
+  /**
+   * Renews the given leases and returns the robots whose leases are now held by another process.
+   */
   async renew(holders: ReadonlyMap<RobotId, string>): Promise<RobotId[]> {
     const robots = [...holders];
     if (robots.length === 0) return [];

@@ -10,16 +10,17 @@ import { signalProcess } from "../../../robots/platform/signal_process.ts";
  * Guard script that sends SIGCONT when its stdin closes, which happens when the pausing process
  * dies.
  */
-const WAKE = 'read _; kill -CONT "$1"';
+const RESUME_SCRIPT = 'read _; kill -CONT "$1"';
 
-const STOP_AND_WAKE = 'kill -STOP "$1"; sleep "$2"; kill -CONT "$1"';
+const PAUSE_AND_RESUME_SCRIPT = 'kill -STOP "$1"; sleep "$2"; kill -CONT "$1"';
 
 /** Pauses a process (SIGSTOP) until the returned function is called or this process ends. */
 export function pauseUntilClosed(pid: number): () => void {
-  const guard = spawn("sh", ["-c", WAKE, "sh", String(pid)], {
+  const guard = spawn("sh", ["-c", RESUME_SCRIPT, "sh", String(pid)], {
     stdio: ["pipe", "ignore", "ignore"],
   });
-  // Wait until the guard is running, because this process could die at any moment.
+  // Send SIGSTOP only after the guard has started, so that the target is resumed even if this
+  // process dies.
   guard.once("spawn", () => signalProcess(pid, "SIGSTOP"));
   guard.on("error", () => {});
   guard.stdin.on("error", () => {});
@@ -38,7 +39,7 @@ export function pauseUntilClosed(pid: number): () => void {
 
 /** Pauses this process for `forMs`. */
 export function pauseSelf(forMs: number): void {
-  const args = ["-c", STOP_AND_WAKE, "sh", String(process.pid), String(forMs / 1000)];
+  const args = ["-c", PAUSE_AND_RESUME_SCRIPT, "sh", String(process.pid), String(forMs / 1000)];
   const guard = spawn("sh", args, { stdio: "ignore", detached: true });
   guard.on("error", () => {});
   guard.unref();

@@ -13,7 +13,7 @@ import { join } from "node:path";
 const DIRECTORIES = ["robots", "proto/gen"];
 
 /** npm rewrites this file on every install, so it reveals dependency changes. */
-const INSTALLED = "node_modules/.package-lock.json";
+const INSTALL_LOCKFILE = "node_modules/.package-lock.json";
 
 const ENTRY = "robots/main.ts";
 
@@ -33,7 +33,10 @@ export class RobotBundle {
     this.path = join(this.#directory, `${fingerprint(root)}.mjs`);
   }
 
-  /** Whether the bundle exists. A process with different sources may delete it at any time. */
+  /**
+   * Whether the bundle exists. A process running a different version of the source code may delete
+   * it at any time.
+   */
   get exists(): boolean {
     return existsSync(this.path);
   }
@@ -82,7 +85,7 @@ function fingerprint(root: string): string {
       .map((entry) => join(entry.parentPath, entry.name)),
   );
   const hash = createHash("sha256");
-  for (const path of [...paths.sort(), join(root, INSTALLED)]) {
+  for (const path of [...paths.sort(), join(root, INSTALL_LOCKFILE)]) {
     const { mtimeMs, size } = statSync(path, { throwIfNoEntry: false }) ?? {};
     hash.update(`${path} ${size} ${mtimeMs}\n`);
   }
@@ -103,7 +106,10 @@ async function bundle(entry: string): Promise<string> {
       { name: "hearsay", transform: { filter: USES_IMPORT_META, handler: rejectImportMeta } },
     ],
   });
-  if (output.length !== 1) throw new Error(`cannot bundle into one file: got ${output.length}`);
+  if (output.length !== 1)
+    throw new Error(
+      `cannot bundle the robot program: expected one output file, got ${output.length}`,
+    );
   return output[0].code;
 }
 

@@ -1,6 +1,6 @@
 /**
- * A robot without a host. It renews its own lease, schedules its own ticks and executes commands
- * until the run ends or it loses the lease.
+ * A robot that runs without a supervising host process. It renews its own lease, schedules its own
+ * ticks and executes commands until the run ends or it loses the lease.
  *
  * @module
  */
@@ -26,7 +26,7 @@ export interface StandaloneRobotOptions {
   readonly description: RunDescription;
   /** A client for blocking reads; the robot's inbox closes it. */
   readonly blocking: Redis;
-  /** The robot's slot. The caller must already hold its lease. */
+  /** Name and last generation of the robot to run. The caller must already hold its lease. */
   readonly slot: Slot;
   readonly holder: string;
   readonly hostName: string;
@@ -115,14 +115,14 @@ export class StandaloneRobot {
         onLate: () => instance.tick(),
         logger,
       });
-      // Not awaited: on a busy machine, scheduling can take longer than the whole run.
+      // Do not await this call: on a busy machine, scheduling can take longer than the whole run.
       this.#ticks.start().catch(() => {});
     }
     if (this.#stopping) instance.stop();
     return instance;
   }
 
-  /** Closes the robot and, if Redis is reachable, releases its slot. */
+  /** Closes the robot and, if Redis is reachable, releases its lease. */
   async #leave(): Promise<void> {
     const { store, leases, holder, logger } = this.#options;
     await Promise.all([this.#ticks?.close(), this.#instance?.close()]);
@@ -150,7 +150,10 @@ export class StandaloneRobot {
     else pauseSelf(forMs);
   }
 
-  /** Fails an overdue run, since its coordinator has probably died. */
+  /**
+   * Marks the run as failed once it has overrun its timeout, since its coordinator has probably
+   * died.
+   */
   #endRun(): void {
     if (this.#stopping) return;
     const { description, store, logger } = this.#options;

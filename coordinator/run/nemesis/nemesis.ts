@@ -1,6 +1,6 @@
 /**
- * Injects faults into a run from outside its robots: the random kills of `--kill-every-ms` and
- * those of the fault plan.
+ * Injects faults from outside the robot processes: random kills (`--kill-every-ms`) and the faults
+ * scheduled by the fault plan.
  *
  * @module
  */
@@ -30,7 +30,7 @@ export class Nemeses {
     });
   }
 
-  /** Number of times the winner key was deleted. */
+  /** Number of times fault injection deleted the Redis key that records the winner. */
   get deletedClaims(): number {
     return this.#faults.deletedClaims;
   }

@@ -1,6 +1,7 @@
 /**
- * Injects the active plan's scheduled faults from outside the robots: kills and pauses processes,
- * and deletes shares and claims. The process that executes a command reports that the rule fired.
+ * Injects the active plan's scheduled faults from outside the robots. It kills and pauses
+ * processes, and deletes shares of the secret and the winner key from Redis. The process that
+ * executes a command reports that the rule fired.
  *
  * @module
  */
@@ -27,7 +28,10 @@ import { readWinner } from "../../../robots/redis/winner_key.ts";
 
 const TICK_MS = 50;
 
-/** Ticks between polls of the plan, chosen to match the robots' polling interval. */
+/**
+ * Number of ticks between checks for a new fault plan, chosen to match the robots' polling
+ * interval.
+ */
 const TICKS_PER_PLAN_POLL = 5;
 
 export interface FaultNemesisOptions {
@@ -37,7 +41,7 @@ export interface FaultNemesisOptions {
   readonly startedAtMs: number;
   /** Executes a command in this process. Returns `false` if the robot runs elsewhere. */
   readonly executeLocally: (command: ControlCommand) => boolean;
-  /** Called when a robot's share is permanently deleted and must not be restored. */
+  /** Called when a robot's share of the secret is permanently deleted and must not be restored. */
   readonly onShareDeleted: (robot: RobotId) => void;
   readonly logger: Logger;
 }
@@ -61,7 +65,7 @@ export class FaultNemesis {
   /** Index of the crash-loop rule that fired most recently. */
   #crashLoopRule = 0;
   #crashes: ScheduledCrash[] = [];
-  /** When each robot's pause or downtime ends, in milliseconds since the run started. */
+  /** Time at which each robot's pause or downtime ends, in milliseconds since the run started. */
   readonly #paused = new Map<RobotId, number>();
   readonly #down = new Map<RobotId, number>();
   readonly #generations = new Map<string, number>();
@@ -77,7 +81,7 @@ export class FaultNemesis {
     this.#robots = slotNames(options.config.robots);
   }
 
-  /** Number of times the winner key was deleted. */
+  /** Number of times fault injection deleted the Redis key that records the winner. */
   get deletedClaims(): number {
     return this.#deletedClaims;
   }
@@ -125,7 +129,7 @@ export class FaultNemesis {
     if (this.#ticks++ % TICKS_PER_PLAN_POLL === 0) await this.#pollPlan();
     const fromMs = this.#doneMs;
     const untilMs = this.#sinceStartMs();
-    // Failed injections are not retried, since the schedule will produce more.
+    // A fault that cannot be injected is not retried, since more faults are scheduled anyway.
     this.#doneMs = untilMs;
     for (const ruleSchedule of this.#schedules) {
       for (const fault of ruleSchedule.schedule.between(fromMs, untilMs)) {
@@ -140,7 +144,7 @@ export class FaultNemesis {
   async #pollPlan(): Promise<void> {
     const { store } = this.#options;
     const version = await store.redis.hget(store.keys.faults, "version");
-    // If Redis has lost the plan, the last one stays active.
+    // If Redis has lost the fault plan, keep using the most recently loaded plan.
     if (version === null || version === this.#version) return;
     const isFirst = this.#version === undefined;
     const { plan } = await store.faults();
@@ -165,7 +169,7 @@ export class FaultNemesis {
     }
   }
 
-  /** Ends the pauses and downtimes caused by the previous plan. */
+  /** Resumes the robots that the previous fault plan paused or killed. */
   async #release(): Promise<void> {
     const sinceMs = this.#sinceStartMs();
     for (const [robot, untilMs] of [...this.#paused, ...this.#down]) {
@@ -196,7 +200,10 @@ export class FaultNemesis {
     await this.#kill({ command: "kill", robot, forMs, reason });
   }
 
-  /** Kills a robot and deletes its share, unless that would destroy the last copy of a word. */
+  /**
+   * Kills a robot and deletes its share of the secret, unless that would destroy the last copy of a
+   * word.
+   */
   async #deleteShare(robot: RobotId, forMs: number, reason: string): Promise<void> {
     const { store, config, onShareDeleted } = this.#options;
     const shares = await store.redis.hgetallBuffer(store.keys.shares);

@@ -36,7 +36,7 @@ export class Backlogs {
     return this.#sizes;
   }
 
-  /** Refreshes the counts, with throttling. Never rejects. */
+  /** Refreshes the inbox sizes, at most once every `REFRESH_MS`. Never rejects. */
   async refresh(robots: Iterable<string>): Promise<void> {
     const nowMs = performance.now();
     if (this.#refreshing || nowMs - this.#refreshedAtMs < REFRESH_MS) return;

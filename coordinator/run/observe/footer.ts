@@ -22,7 +22,7 @@ export function seconds(timeMs: number): string {
   return `${(Math.max(0, timeMs) / 1000).toFixed(1)} s`;
 }
 
-/** Returns the fraction of words known across all robots, from 0 to 1. */
+/** Returns the fraction of the secret's words that the robots know on average, from 0 to 1. */
 export function knownFraction(rows: readonly RobotRow[]): number {
   const known = rows.reduce((sum, row) => sum + row.known, 0);
   const total = rows.reduce((sum, row) => sum + row.total, 0);

@@ -54,9 +54,9 @@ export function frame(view: RunView, options: FrameOptions): TerminalLine[] {
   const title = titleLine(view, options);
 
   const head = [title, settingsLine(view, glyphs), []];
-  const foot = [[], spread, ...messages, ...faults, ...health];
-  const fitsDetails = head.length + foot.length + TABLE_LINES_MIN <= linesMax;
-  const [above, below] = fitsDetails ? [head, foot] : [[title], [spread]];
+  const footer = [[], spread, ...messages, ...faults, ...health];
+  const fitsDetails = head.length + footer.length + TABLE_LINES_MIN <= linesMax;
+  const [above, below] = fitsDetails ? [head, footer] : [[title], [spread]];
   const lines = linesMax - above.length - below.length;
   const table = robotLines(rows, { columns, lines, glyphs });
   return [...above, ...table, ...below]

@@ -17,7 +17,7 @@ export class LogFile {
     this.logger = makeLogger(level, fields, this);
   }
 
-  /** Appends a line. A full disk must not end the run. */
+  /** Appends a line. Write errors are ignored so that a full disk does not end the run. */
   write(line: string): void {
     if (!this.#open) return;
     try {

@@ -19,7 +19,10 @@ export interface OutcomeOptions {
 
 const LABEL_COLUMNS = 12;
 
-/** A run can be won without ever converging, because killed robots lose their state. */
+/**
+ * A run can have a winner even if the robots never all knew the whole secret at once, because
+ * killed robots lose their state.
+ */
 const NEVER = "never (at least one robot was always missing words)";
 
 export function printOutcome(outcome: RunOutcome, { json, wallMs }: OutcomeOptions): void {
@@ -42,7 +45,8 @@ export function outcomeLines(outcome: RunOutcome, wallMs: number, glyphs: Glyphs
   const bytes = result.bytes === null ? "" : ` (${pluralize(result.bytes, "byte")})`;
   const file = result.file === null ? "none" : `${displayPath(result.file)}${bytes}`;
   const robots = [
-    `${formatThousands(result.robots)}, ${pluralize(result.restarts, "restart")}`,
+    `${formatThousands(result.robots)} total`,
+    pluralize(result.restarts, "restart"),
     pluralize(result.violations, "violation"),
     `${formatThousands(result.quarantined)} quarantined`,
   ];

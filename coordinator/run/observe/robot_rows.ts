@@ -32,7 +32,7 @@ const BAR_COLUMNS_MIN = 8;
 const BAR_COLUMNS_MAX = 40;
 const MARK_COLUMNS = "  * winner".length;
 
-/** Builds a row for each robot: slots first, then robots that joined later. */
+/** Builds a table row for each robot: the initial robots first, then those that joined later. */
 export function robotRows({ tally, slots, config, backlogs }: RunView): RobotRow[] {
   const names = new Set<string>([...slots, ...tally.robots.keys()]);
   return [...names].map((name) => {

@@ -16,10 +16,10 @@ export interface RunResult {
   readonly bytes: number | null;
   readonly sha256: string | null;
   readonly elapsedMs: number;
-  /** Time until every slot's robot knew every word, or null if that never happened. */
+  /** Time until all of the initial robots knew the whole secret, or null if that never happened. */
   readonly convergedMs: number | null;
   readonly messages: MessageCounts;
-  /** Messages sent that carried an update. */
+  /** Number of sent messages that carried words of the secret. */
   readonly payloadMessages: number;
   readonly ticks: number;
   readonly restarts: number;

@@ -13,7 +13,7 @@ export interface MessageCounts {
   delivered: number;
   /** Messages dropped by the fault layer or reported lost by the transport. */
   lost: number;
-  /** Extra copies made by the fault layer. */
+  /** Duplicate messages created by fault injection. */
   duplicated: number;
   /** Messages delayed or reordered by the fault layer. */
   delayed: number;
@@ -30,11 +30,11 @@ export interface RobotTally {
   total: number;
   restarts: number;
   lamport: number;
-  /** Whether the current generation has reported that it stopped. */
+  /** Whether the robot's current process has reported that it stopped. */
   stopped: boolean;
   /**
-   * Why the current generation cannot claim the winner key or write its file; empty if it is not
-   * blocked.
+   * Reason why the robot's current process cannot claim the winner key or write the result file.
+   * Empty if the robot is not blocked.
    */
   blockedReason: string;
 }
@@ -75,7 +75,7 @@ export class RunTally {
   readonly claimants = new Set<string>();
   winner: string | undefined;
   written: WrittenFile | undefined;
-  /** Event time at which the robots of all slots first knew every word. */
+  /** Time at which all of the initial robots first knew the whole secret. */
   convergedAtMs: number | undefined;
   readonly #slots: readonly string[];
   readonly #lastSeqs = new Map<string, number>();
@@ -85,13 +85,17 @@ export class RunTally {
     this.#slots = slots;
   }
 
-  /** Number of robots that claimed the winner key. More than one means that Redis lost a claim. */
+  /**
+   * Number of robots that claimed the winner key. More than one means that Redis lost the key at
+   * some point.
+   */
   get claims(): number {
     return this.claimants.size;
   }
 
   /**
-   * Number of robots that currently know every word, including those that joined without a share.
+   * Number of robots that currently know the whole secret, including those that joined after the
+   * run started.
    */
   get complete(): number {
     return this.completeAmong([...this.robots.keys()]);
@@ -160,7 +164,7 @@ export class RunTally {
         robot.blockedReason = "";
         break;
       case "stopped":
-        // Ignore late events from an earlier generation.
+        // Ignore late events that the robot sent before its latest restart.
         robot.stopped ||= (event.generation ?? 0) === robot.generation;
         break;
       case "started":
@@ -173,7 +177,8 @@ export class RunTally {
   }
 
   /**
-   * Detects events that were resent after a lost reply. Each generation reports in sequence order.
+   * Detects events that were resent after a lost reply. This works because each robot process sends
+   * its events with increasing sequence numbers.
    */
   #isDuplicate({ robot, generation = 0, seq }: HearsayEvent): boolean {
     if (!seq) return false;
@@ -213,7 +218,8 @@ export class RunTally {
 
   #recordFile(event: HearsayEvent): void {
     const { path, bytes, sha256 } = event.file ?? {};
-    // The robot that wrote the file wins, even if an earlier claim was lost.
+    // The robot that wrote the result file is the winner, even if another robot held the winner key
+    // before Redis lost it.
     this.winner = event.robot;
     this.written = {
       robot: event.robot,

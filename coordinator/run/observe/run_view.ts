@@ -15,7 +15,10 @@ export interface RunView {
   readonly tally: RunTally;
   /** Start time on the `monotonicNowMs` clock, like all times in the tally. */
   readonly startedAtMs: number;
-  /** The robots that were assigned a share, in order. Others may have joined later. */
+  /**
+   * The robots that were assigned a share of the secret, in order. Other robots may have joined
+   * later.
+   */
   readonly slots: readonly RobotId[];
   /** Descriptions of the initial fault rules, matching the keys of `tally.fired`. */
   readonly rules: readonly string[];

@@ -58,7 +58,10 @@ export class TerminalView implements RunWatcher {
     this.#painter.printAbove(plainText(line));
   }
 
-  /** Stores the view. A timer draws it, so the clock advances without events. */
+  /**
+   * Stores the latest view. Drawing happens on a timer, so the elapsed time keeps updating even
+   * when no events arrive.
+   */
   update(view: RunView): void {
     const first = this.#view === undefined;
     this.#view = view;

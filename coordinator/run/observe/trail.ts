@@ -5,7 +5,7 @@
  * @module
  */
 
-/** More samples than the widest sparkline can show. */
+/** Maximum number of samples to keep, which is more than the widest sparkline can show. */
 const SAMPLES_MAX = 256;
 
 export class Trail {

@@ -9,9 +9,9 @@ import { canRedraw, glyphsOf, hasColor, type Output } from "../../ui/terminal/te
 import { TerminalView } from "./terminal_view.ts";
 
 export interface WatcherOptions {
-  /** Keep stdout free for the JSON object. */
+  /** Whether stdout is reserved for the JSON result. */
   readonly json: boolean;
-  /** Show a live view if there is a terminal. */
+  /** Whether to show the live view when stdout is a terminal. */
   readonly live: boolean;
 }
 

@@ -9,11 +9,11 @@ import type { RobotId } from "../../../robots/engine/ids.ts";
 import type { Cancel, Environment } from "../../../robots/engine/environment.ts";
 import { RestartPolicy } from "./restart_policy.ts";
 
-/** How long a lease must be missing before a host requests a start. */
+/** How long a robot must be without a lease before a host requests that it be started. */
 export const ABANDONED_MS = 1000;
 
 /** Grace period for a robot to exit before it is killed. */
-export const STOP_MS_MAX = 2500;
+export const STOP_TIMEOUT_MS = 2500;
 
 /**
  * State of a robot on this host.
@@ -42,13 +42,16 @@ export interface HostedRobot<Process extends RobotProcess> {
    */
   cancelTimer?: Cancel;
   readonly restartPolicy: RestartPolicy;
-  /** The highest generation number known here. */
+  /** The robot's highest generation number (start count) known to this host. */
   generation: number;
-  /** The robot's initial share, cached so that it can be restored after Redis loses its data. */
+  /**
+   * The robot's initial share of the secret, cached so that it can be restored after Redis loses
+   * its data.
+   */
   share?: Uint8Array | undefined;
   /** Minimum downtime requested by a kill command. */
   downMs: number;
-  /** When the robot was first seen without a lease. */
+  /** Time at which the robot was first seen without a lease. */
   unheldSinceMs?: number | undefined;
 }
 
@@ -60,7 +63,7 @@ export interface HostedRobotsOptions extends Environment {
 export class HostedRobots<Process extends RobotProcess> {
   readonly #options: HostedRobotsOptions;
   readonly #records = new Map<RobotId, HostedRobot<Process>>();
-  /** This host's fair share of the robots. */
+  /** Number of robots that this host should run. */
   #share = 0;
   #isOver = false;
 
@@ -84,7 +87,7 @@ export class HostedRobots<Process extends RobotProcess> {
     return record;
   }
 
-  /** The processes that run here, in the order in which they were started. */
+  /** The robot processes on this host, in the order in which they were started. */
   get children(): Process[] {
     return [...this.#records.values()].flatMap(({ child }) => child ?? []);
   }
@@ -123,8 +126,8 @@ export class HostedRobots<Process extends RobotProcess> {
   }
 
   /**
-   * Decides on a start request. After `start`, the caller must acquire the lease and then call
-   * `started` or `notStarted`.
+   * Decides whether to accept a request to start a robot. If the result is `start`, the caller must
+   * acquire the lease and then call `started` or `notStarted`.
    */
   request(robot: RobotId): "start" | "running" | "full" | "ended" {
     if (this.#isOver) return "ended";
@@ -188,8 +191,9 @@ export class HostedRobots<Process extends RobotProcess> {
   }
 
   /**
-   * Sets how many robots this host should run. Surplus robots move to other hosts one at a time,
-   * because moving loses their state. Returns the robot that starts moving, if any.
+   * Sets how many robots this host should run. Surplus robots migrate to other hosts one at a time,
+   * because a migrating robot loses its in-memory state. Returns the robot selected for migration,
+   * if any.
    */
   balance(share: number): RobotId | undefined {
     this.#share = share;
@@ -199,8 +203,8 @@ export class HostedRobots<Process extends RobotProcess> {
     if (record === undefined || child === undefined) return undefined;
     record.state = "leaving";
     child.stop();
-    // A robot that hangs must not block later moves.
-    record.cancelTimer = this.#options.after(STOP_MS_MAX, () => child.kill());
+    // Kill the robot if it does not exit in time, so that it cannot block later migrations.
+    record.cancelTimer = this.#options.after(STOP_TIMEOUT_MS, () => child.kill());
     return record.robot;
   }
 

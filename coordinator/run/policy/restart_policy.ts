@@ -14,7 +14,10 @@ export const BACKOFF_MS_MAX = 5000;
 /** Uptime after which a robot is considered healthy and its backoff resets. */
 export const HEALTHY_MS = 1000;
 
-/** Consecutive early crashes (about 50 s in total) after which a robot is no longer restarted. */
+/**
+ * Number of consecutive crashes shortly after startup before a robot is no longer restarted. With
+ * backoff, reaching this limit takes about 50 s.
+ */
 export const EARLY_CRASHES_MAX = 15;
 
 /**

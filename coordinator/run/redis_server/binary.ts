@@ -20,7 +20,7 @@ export interface RedisBinary {
 /** Prefer Valkey, which Linux distributions actively maintain. */
 const SERVERS = ["valkey-server", "redis-server"];
 /** Timeout for `--version`, which normally takes milliseconds. */
-const VERSION_MS_MAX = 5_000;
+const VERSION_TIMEOUT_MS = 5_000;
 
 /** Returns the first Redis server on `env.PATH`, if any. Windows has no native build. */
 export function redisOnPath(env: NodeJS.ProcessEnv): RedisBinary | undefined {
@@ -29,7 +29,7 @@ export function redisOnPath(env: NodeJS.ProcessEnv): RedisBinary | undefined {
 }
 
 /** Returns the Redis server in the packages unpacked at `root`, if any. */
-export function redisBelow(root: string, origin: string): RedisBinary | undefined {
+export function findUnpackedRedis(root: string, origin: string): RedisBinary | undefined {
   for (const server of SERVERS) {
     const path = join(root, "usr/bin", server);
     if (isExecutable(path))
@@ -43,7 +43,7 @@ export async function versionOf(binary: RedisBinary): Promise<string | undefined
   try {
     const { stdout } = await promisify(execFile)(binary.path, ["--version"], {
       env: environmentOf(binary),
-      timeout: VERSION_MS_MAX,
+      timeout: VERSION_TIMEOUT_MS,
       killSignal: "SIGKILL",
     });
     return /\bv=(\d[\w.]*)/.exec(stdout)?.[1];

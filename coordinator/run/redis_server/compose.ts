@@ -11,9 +11,9 @@ import { promisify } from "node:util";
 import { PACKAGE_ROOT } from "../../../robots/platform/paths.ts";
 
 /** Timeout for Docker queries. A running engine responds within a second. */
-const ENGINE_MS_MAX = 5_000;
+const ENGINE_TIMEOUT_MS = 5_000;
 /** Timeout for `docker compose up`, which may have to pull the image. */
-const UP_MS_MAX = 120_000;
+const COMPOSE_UP_TIMEOUT_MS = 120_000;
 
 /**
  * Starts the `redis` service if needed. It is left running because other runs may use it.
@@ -29,16 +29,21 @@ export async function composeRedis(
   if (!existsSync(file)) throw new Error("docker-compose.yml not found");
   await docker(
     ["version", "--format", "{{.Server.Version}}"],
-    ENGINE_MS_MAX,
+    ENGINE_TIMEOUT_MS,
     "the Docker engine is not responding",
     env,
   );
   log("No Redis found: starting one with docker compose…");
   const compose = ["compose", "--file", file];
-  await docker([...compose, "up", "-d", "--wait", "redis"], UP_MS_MAX, "compose up failed", env);
+  await docker(
+    [...compose, "up", "-d", "--wait", "redis"],
+    COMPOSE_UP_TIMEOUT_MS,
+    "compose up failed",
+    env,
+  );
   const port = await docker(
     [...compose, "port", "redis", "6379"],
-    ENGINE_MS_MAX,
+    ENGINE_TIMEOUT_MS,
     "cannot determine the published port",
     env,
   );

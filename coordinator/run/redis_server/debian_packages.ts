@@ -11,7 +11,7 @@ import { promisify } from "node:util";
 
 /** A program to unpack into its own directory, such as `.cache/redis`. */
 export interface UnpackedProgram {
-  /** Parent of the program's directory and of partial downloads. */
+  /** Cache directory that holds the unpacked program and any partial downloads. */
   readonly cacheDir: string;
   readonly directoryName: string;
   /**
@@ -22,15 +22,18 @@ export interface UnpackedProgram {
   readonly runs: (root: string) => Promise<boolean>;
 }
 
-/** Package indexes total 10 to 30 MB, which takes a minute on a slow connection. */
-const UPDATE_MS_MAX = 90_000;
-/** Download timeout, sized for a browser (100 MB). Redis is 1.4 MB. */
-const DOWNLOAD_MS_MAX = 180_000;
-/** Unpacking the largest package takes three seconds. */
-const EXTRACT_MS_MAX = 60_000;
 /**
- * A partial download older than this was left by a killed process; it exceeds the sum of all
- * timeouts.
+ * Timeout for `apt-get update`. Package indexes total 10 to 30 MB, which takes a minute on a slow
+ * connection.
+ */
+const UPDATE_TIMEOUT_MS = 90_000;
+/** Download timeout, sized for a browser (100 MB). Redis is 1.4 MB. */
+const DOWNLOAD_TIMEOUT_MS = 180_000;
+/** Timeout for unpacking one package. The largest normally takes three seconds. */
+const EXTRACT_TIMEOUT_MS = 60_000;
+/**
+ * Age at which a partial download is considered abandoned by a killed process. This is longer than
+ * all of the timeouts combined.
  */
 const ABANDONED_MS = 15 * 60_000;
 /** Buffer size for apt output, which is only used to report failures. */
@@ -57,7 +60,7 @@ export async function unpackProgram(
     const archives = await download(work, packages, env);
     await mkdir(root);
     for (const archive of archives) {
-      await run("dpkg-deb", ["-x", archive, root], EXTRACT_MS_MAX, env);
+      await run("dpkg-deb", ["-x", archive, root], EXTRACT_TIMEOUT_MS, env);
     }
     if (!(await runs(root)))
       throw new Error(`the unpacked ${directoryName} does not run on this machine`);
@@ -82,7 +85,7 @@ async function download(
   const apt = ["--config-file", config, "--quiet", "--assume-yes"];
   let reason = "";
   try {
-    await run("apt-get", [...apt, "update"], UPDATE_MS_MAX, env);
+    await run("apt-get", [...apt, "update"], UPDATE_TIMEOUT_MS, env);
   } catch (error) {
     // Continue if one repository is unreachable, since another may have the package.
     reason = (error as Error).message;
@@ -92,7 +95,7 @@ async function download(
     // directory.
     const install = ["install", "--reinstall", "--no-install-recommends", "--download-only"];
     try {
-      await run("apt-get", [...apt, ...install, ...names], DOWNLOAD_MS_MAX, env);
+      await run("apt-get", [...apt, ...install, ...names], DOWNLOAD_TIMEOUT_MS, env);
       const directory = join(work, "cache/archives");
       const files = (await readdir(directory)).filter((file) => file.endsWith(".deb"));
       if (files.length > 0) return files.map((file) => join(directory, file));

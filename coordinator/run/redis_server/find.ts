@@ -13,17 +13,21 @@ import { cachedRedis, unpackRedis } from "./unpack.ts";
 import { redactRedisUrl } from "../../../robots/redis/url.ts";
 
 export interface FindOptions {
-  /** The value of `--redis`. If this, HEARSAY_REDIS or REDIS_URL is set, there is no fallback. */
+  /**
+   * The value of `--redis`. If a URL is given here or in HEARSAY_REDIS or REDIS_URL, no other
+   * server is tried.
+   */
   readonly url?: string | undefined;
   /**
-   * Environment variables. HEARSAY_REDIS_PRIVATE=1 skips a Redis already running on this machine.
+   * Environment variables. HEARSAY_REDIS_PRIVATE=1 skips a Redis server that is already running on
+   * this machine.
    */
   readonly env: NodeJS.ProcessEnv;
   /** Cache directory for a downloaded server. */
   readonly cacheDir: string;
   /** Receives a progress message before each slow step. */
   readonly log: (line: string) => void;
-  /** @default "redis://127.0.0.1:6379" */
+  /** URL at which to look for a running local server. @default "redis://127.0.0.1:6379" */
   readonly localUrl?: string;
   /** Whether a Redis package or container image may be downloaded. @default true */
   readonly allowDownload?: boolean;
@@ -38,11 +42,16 @@ export interface FoundRedis {
   readonly private: boolean;
   /** Warnings about the server's configuration. */
   readonly warnings: readonly string[];
-  /** Stops the server if it is private. Idempotent, finishes in bounded time and never rejects. */
+  /**
+   * Stops the server if this process started it. The call is idempotent, finishes in bounded time
+   * and never rejects.
+   */
   readonly stop: () => Promise<void>;
 }
 
-/** Generous enough for a remote or busy server. A refused connection fails immediately. */
+/**
+ * Probe timeout, long enough for a remote or busy server. A refused connection fails immediately.
+ */
 const PROBE_TIMEOUT_MS = 5_000;
 export const LOCAL_URL = "redis://127.0.0.1:6379";
 /**

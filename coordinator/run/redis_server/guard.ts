@@ -42,10 +42,13 @@ rm -rf "$directory"
 exit "$code"
 `;
 
-/** Redis exits within milliseconds of SIGTERM because it has nothing to save. */
-const TERM_MS_MAX = 2_000;
+/**
+ * How long to wait after SIGTERM. Redis normally exits within milliseconds because it has nothing
+ * to save.
+ */
+const SIGTERM_TIMEOUT_MS = 2_000;
 /** Time allowed for the guard's cleanup after SIGKILL. */
-const KILL_MS_MAX = 1_000;
+const SIGKILL_TIMEOUT_MS = 1_000;
 
 /**
  * Starts `binary` with `args`. The server logs to `directory`, which is removed when it exits.
@@ -60,7 +63,8 @@ export async function spawnGuarded(
   const guard = spawn("sh", ["-c", GUARD, "hearsay-redis-guard", directory, binary.path, ...args], {
     env: environmentOf(binary),
     stdio: ["pipe", "pipe", "pipe"],
-    // Use a separate session so that Ctrl-C does not stop the server, which cleanup still needs.
+    // Start a separate session so that Ctrl-C does not stop the server, which is still needed
+    // during cleanup.
     detached: true,
   });
   // Ignore EPIPE: the guard may exit before we close the pipe.
@@ -91,9 +95,9 @@ export async function spawnGuarded(
     signalProcess(pid, "SIGTERM");
     // A test may have paused the server with SIGSTOP.
     signalProcess(pid, "SIGCONT");
-    if (await exitsWithin(TERM_MS_MAX)) return;
+    if (await exitsWithin(SIGTERM_TIMEOUT_MS)) return;
     guard.stdin.destroy();
-    if (await exitsWithin(KILL_MS_MAX)) return;
+    if (await exitsWithin(SIGKILL_TIMEOUT_MS)) return;
     signalProcess(pid, "SIGKILL");
     guard.kill("SIGKILL");
   };

@@ -1,5 +1,5 @@
 /**
- * The error message shown when no Redis is available.
+ * The error message shown when no Redis server is available.
  *
  * @module
  */

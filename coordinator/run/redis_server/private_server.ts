@@ -16,7 +16,7 @@ import { spawnGuarded, type GuardedProcess } from "./guard.ts";
 import { probe, type RedisInfo } from "./probe.ts";
 
 export interface PrivateServerOptions {
-  /** @default an ephemeral port */
+  /** Port to listen on. @default an ephemeral port */
   readonly port?: number;
   /** Directory for an append-only file, so that data survives a server restart. */
   readonly persistence?: string;
@@ -39,17 +39,24 @@ export interface PrivateServer {
 }
 
 /**
- * How often per second Redis checks blocked clients. At 100, a BullMQ tick is at most 10 ms late.
+ * Number of times per second that Redis checks blocked clients. At 100, a BullMQ tick is at most 10
+ * ms late.
  */
 const PRIVATE_HZ = 100;
-/** Starting takes 10 to 50 ms; a busy machine may need a hundred times as long. */
-const START_MS_MAX = 10_000;
+/**
+ * Startup timeout. Redis normally starts in 10 to 50 ms, but a busy machine may need a hundred
+ * times as long.
+ */
+const START_TIMEOUT_MS = 10_000;
 const START_POLL_MS = 5;
 /**
  * Timeout for one probe. It is short because another program that holds the port may never respond.
  */
 const PROBE_TIMEOUT_MS = 500;
-/** Another program occasionally takes the free port before the server binds it. */
+/**
+ * Number of ports to try, since another program occasionally takes a free port before the server
+ * binds it.
+ */
 const PORT_ATTEMPTS_MAX = 5;
 
 /**
@@ -114,38 +121,39 @@ function serverArgs(port: number, directory: string, options: PrivateServerOptio
 }
 
 /**
- * Waits until `server` responds on `port`. The PID check rules out another Redis on the same port.
+ * Waits until `server` responds on `port`. The PID check rules out another Redis server on the same
+ * port.
  */
 async function waitUntilReady(
   server: GuardedProcess,
   url: string,
   port: number,
 ): Promise<RedisInfo> {
-  const deadlineMs = performance.now() + START_MS_MAX;
+  const deadlineMs = performance.now() + START_TIMEOUT_MS;
   let ended: string | undefined;
   void server.exited.then((logTail) => (ended = logTail));
   let last = "no response";
   while (performance.now() < deadlineMs) {
     if (ended !== undefined) {
       if (/Address already in use/i.test(ended)) {
-        throw new PortInUseError(`cannot start a private Redis: port ${port} is in use`);
+        throw new PortInUseError(`cannot start a private Redis server: port ${port} is in use`);
       }
       const [line = ""] = ended.trim().split("\n").slice(-1);
       throw new UserError(
-        `cannot start a private Redis: ${line || "the server exited immediately"}`,
+        `cannot start a private Redis server: ${line || "the server exited immediately"}`,
       );
     }
     try {
       const info = await probe(url, PROBE_TIMEOUT_MS);
       if (info.pid === server.pid) return info;
-      last = "another Redis is listening on the port";
+      last = "another Redis server is listening on the port";
     } catch (error) {
       last = (error as Error).message;
       if (/the server is Redis/.test(last)) throw error;
     }
     await sleep(START_POLL_MS);
   }
-  throw new UserError(`cannot start a private Redis within ${START_MS_MAX} ms: ${last}`);
+  throw new UserError(`cannot start a private Redis server within ${START_TIMEOUT_MS} ms: ${last}`);
 }
 
 /** Finds a free loopback port. The port is not reserved. */

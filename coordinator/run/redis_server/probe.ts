@@ -12,7 +12,9 @@ import { redactRedisUrl } from "../../../robots/redis/url.ts";
 
 /** Fields from the INFO command. Managed services often omit some of them. */
 export interface RedisInfo {
-  /** Such as `7.0.15`; Valkey reports the Redis version that it is compatible with. */
+  /**
+   * Server version, such as `7.0.15`. Valkey reports the Redis version that it is compatible with.
+   */
   readonly version: string;
   /** Configured frequency of the server's timer checks, per second. */
   readonly hz: number | undefined;
@@ -62,7 +64,8 @@ export async function withProbedConnection<T>(
     retryStrategy: () => null,
     enableReadyCheck: false,
   });
-  // `connect` rejects with "Connection is closed."; only the event has the reason.
+  // `connect` only rejects with "Connection is closed.", so take the actual cause from the `error`
+  // event.
   let cause: Error | undefined;
   redis.on("error", (error: Error) => void (cause ??= error));
   const { promise: timeout, reject } = Promise.withResolvers<never>();

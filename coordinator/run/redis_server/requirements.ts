@@ -28,17 +28,21 @@ export interface RedisRequirements {
 /** Steady-state connection counts per component, verified by a test. */
 export const CONNECTIONS = {
   /**
-   * One each for the name lease, commands and events, and a temporary one to enqueue start jobs.
+   * The coordinator uses one connection each for the run name's lease, commands and events, plus a
+   * temporary one to enqueue start jobs.
    */
   run: 4,
-  /** One for commands, one for the BullMQ start queue and two for its worker. */
+  /**
+   * A host uses one connection for commands, one for the BullMQ start queue and two for that
+   * queue's worker.
+   */
   host: 4,
   /**
-   * BullMQ ticks of a host or standalone robot: two connections, plus two while stalled ticks are
-   * restarted. Timer ticks need none.
+   * BullMQ ticks use two connections per host or standalone robot, plus two more while recovering
+   * from a stall. Timer ticks use none.
    */
   ticks: 4,
-  /** One for commands and one for blocking inbox reads. */
+  /** A robot uses one connection for commands and one for blocking inbox reads. */
   robot: 2,
 } as const;
 
@@ -58,7 +62,7 @@ export function runRequirements(options: RunSize): RedisRequirements {
   return { run, connections, bytes: secret.length * copies };
 }
 
-/** Generous enough for a remote server. */
+/** Timeout for the requirements check, long enough for a remote server. */
 const CHECK_TIMEOUT_MS = 5_000;
 const NAMES_MAX = 12;
 
@@ -74,7 +78,7 @@ const BULLMQ_COMMANDS = `GET *, INCR *, EXISTS *, HEXISTS * 1, HMSET * 1 1, LLEN
   ZREVRANGEBYSCORE * 1 0, ZSCORE * 1, BZPOPMIN * 1`;
 
 /**
- * Checks that the Redis at `url` meets the requirements, without modifying any data.
+ * Checks that the server at `url` meets the requirements, without modifying any data.
  *
  * @throws RedisRejectedError naming the unmet requirement.
  * @throws UserError if Redis is unreachable.
@@ -108,7 +112,7 @@ function checkConnections(info: RedisInfo, needed: number): string | undefined {
 function checkMemory(info: RedisInfo, needed: number): string | undefined {
   const { memoryBytesMax, memoryBytes, maxmemoryPolicy } = info;
   if (!memoryBytesMax || memoryBytes === undefined) return undefined;
-  // Any other policy frees memory by evicting keys.
+  // Only `noeviction` can run out of memory. The other policies free memory by evicting keys.
   if (maxmemoryPolicy !== "noeviction" || memoryBytes + needed <= memoryBytesMax) return undefined;
   const taken = `${memoryBytes} of ${memoryBytesMax} bytes (maxmemory) are in use`;
   return needed === 0 ? taken : `${taken}, and ${needed} more are needed`;
@@ -137,8 +141,8 @@ async function checkPermissions(redis: Redis, keys: RunKeys): Promise<string | u
   for (const [i, [name, ...args]] of needed.entries()) {
     const error = replies[i]?.[0];
     if (!isForbidden(error)) {
-      const refusal = rejectionReason(error);
-      if (refusal !== undefined) return refusal;
+      const rejection = rejectionReason(error);
+      if (rejection !== undefined) return rejection;
     } else if (/command/.test(error.message)) commands.add(`+${name.toLowerCase()}`);
     else patterns.add(KEY_PERMISSIONS[args.some((arg) => arg.startsWith("{")) ? "bullmq" : "own"]);
   }

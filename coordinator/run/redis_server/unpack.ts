@@ -5,12 +5,12 @@
  */
 import { join } from "node:path";
 
-import { redisBelow, versionOf, type RedisBinary } from "./binary.ts";
+import { findUnpackedRedis, versionOf, type RedisBinary } from "./binary.ts";
 import { unpackProgram } from "./debian_packages.ts";
 
 /** Returns the server cached by an earlier {@linkcode unpackRedis} call, if any. */
 export function cachedRedis(cacheDir: string): RedisBinary | undefined {
-  return redisBelow(join(cacheDir, "redis"), "unpacked from the distribution's packages");
+  return findUnpackedRedis(join(cacheDir, "redis"), "unpacked from the distribution's packages");
 }
 
 /**
@@ -31,6 +31,6 @@ export async function unpackRedis(
 }
 
 async function runs(root: string): Promise<boolean> {
-  const binary = redisBelow(root, "");
+  const binary = findUnpackedRedis(root, "");
   return binary !== undefined && (await versionOf(binary)) !== undefined;
 }

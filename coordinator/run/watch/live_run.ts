@@ -1,5 +1,6 @@
 /**
- * Converts the events of an active run to blocks for the live player and counters for Prometheus.
+ * Converts the events of an active run into data blocks for the live web page and counters for
+ * Prometheus.
  *
  * @module
  */
@@ -12,15 +13,16 @@ import type { RunFacts } from "../../ui/web/client/run.ts";
 import type { LiveFeed } from "../../ui/web/live_feed.ts";
 
 /**
- * Reordering buffer. Robots report five times a second, so this delay lets late events be sorted
- * in.
+ * How long events are buffered so that late arrivals can be put in order. Robots report five times
+ * a second.
  */
-const LATE_MS = 500;
+const REORDER_WINDOW_MS = 500;
 
 const FLUSH_MS = 100;
 
 /**
- * The run is shown as silent after this long without events. Normally several arrive each second.
+ * The page warns about stale data after this long without events. Normally, several events arrive
+ * each second.
  */
 const SILENCE_MS = 5000;
 
@@ -46,12 +48,12 @@ export class LiveRun {
   readonly #options: LiveRunOptions;
   readonly #recording: EventRecording;
   readonly #timer: NodeJS.Timeout;
-  /** Inputs of the most recently sent metadata, for change detection. */
+  /** Values from which the last metadata message was built, kept to detect changes. */
   #sentInputs: readonly unknown[] = [];
   #ending: string | undefined;
   #lastEventMs = monotonicNowMs();
   #isSilent = false;
-  /** Start of the retained history. */
+  /** Time at which the retained event history begins. */
   #knownFromMs: number;
 
   constructor(options: LiveRunOptions) {
@@ -59,8 +61,11 @@ export class LiveRun {
     this.#recording = new EventRecording(options);
     this.tally = new RunTally(options.names);
     this.#knownFromMs = options.startedAtMs;
-    this.#sendFacts(true, monotonicNowMs() - LATE_MS);
-    this.#timer = setInterval(() => this.#flush(monotonicNowMs() - LATE_MS), FLUSH_MS).unref();
+    this.#sendFacts(true, monotonicNowMs() - REORDER_WINDOW_MS);
+    this.#timer = setInterval(
+      () => this.#flush(monotonicNowMs() - REORDER_WINDOW_MS),
+      FLUSH_MS,
+    ).unref();
   }
 
   /** Description of the outcome, or `undefined` while the run is active. */
@@ -93,7 +98,8 @@ export class LiveRun {
       this.#sendFacts(true, untilMs);
     }
     const block = this.#recording.take(untilMs);
-    // Send changed metadata first, because blocks refer to robots by index.
+    // Send changed metadata first, because event blocks refer to robots by their index in the
+    // metadata.
     if (this.#factInputs().some((each, i) => each !== this.#sentInputs[i]))
       this.#sendFacts(false, untilMs);
     const { messages, restarts } = this.tally;

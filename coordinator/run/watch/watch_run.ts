@@ -1,5 +1,6 @@
 /**
- * Serves a live page for a run in Redis, which any process may have started.
+ * Serves a live web page for a run stored in Redis. The run may have been started by another
+ * process.
  *
  * @module
  */
@@ -27,10 +28,13 @@ const READ_MS = 100;
  * How long to wait for final reports after the run ends. A robot that was just killed never sends
  * one.
  */
-const LAST_REPORTS_MS_MAX = 10_000;
+const FINAL_REPORTS_TIMEOUT_MS = 10_000;
 
-/** Event reads between polls of the run state. Stopping a run externally emits no event. */
-const STATE_EVERY = 10;
+/**
+ * Number of event reads between polls of the run's state. Polling is needed because no event is
+ * emitted when another process stops the run.
+ */
+const READS_PER_STATE_POLL = 10;
 
 export interface WatchRunOptions {
   readonly run: RunName;
@@ -127,7 +131,10 @@ export async function watchRun({
   }
 }
 
-/** Waits until the shares are distributed. Returns `undefined` if `signal` is aborted first. */
+/**
+ * Waits until the secret has been distributed to the robots. Returns `undefined` if `signal` is
+ * aborted first.
+ */
 async function waitForStart(
   store: RunStore,
   signal: AbortSignal,
@@ -155,12 +162,12 @@ async function follow(
   };
   for (let turn = 0; ; turn++) {
     await read();
-    if (turn % STATE_EVERY > 0 && !signal.aborted) continue;
+    if (turn % READS_PER_STATE_POLL > 0 && !signal.aborted) continue;
     const description = await store.describe().catch(() => undefined);
     if (hasEnded(description?.state)) break;
     if (signal.aborted) return false;
   }
-  const endMs = performance.now() + LAST_REPORTS_MS_MAX;
+  const endMs = performance.now() + FINAL_REPORTS_TIMEOUT_MS;
   const hasRunningRobots = (): boolean =>
     !signal.aborted && [...live.tally.robots.values()].some(({ stopped }) => !stopped);
   while ((await read()) > 0 || (hasRunningRobots() && performance.now() < endMs));

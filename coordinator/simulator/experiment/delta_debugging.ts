@@ -5,7 +5,10 @@
  * @module
  */
 
-/** A generator that yields candidates and receives whether each one still fails. */
+/**
+ * A generator that yields candidate inputs. For each one, the caller passes back whether it still
+ * reproduces the failure.
+ */
 export type Trials<Candidate, Result = void> = Generator<Candidate, Result, boolean>;
 
 /** Tries candidates in order until one fails. Returns whether any failed. */

@@ -12,10 +12,13 @@ export const ROBOTS_MAX = 10_000_000;
 /** Maximum number of words in the secret, the same as in real runs. */
 export const WORDS_MAX = 262_144;
 
-/** Memory per simulated robot, excluding words: engine, replica and table entries. */
+/** Bytes per simulated robot for its engine, replica and table entries, not counting its words. */
 const ROBOT_BYTES = 1200;
 
-/** Memory per word per robot: a reference, plus bits in the bitset and in in-flight summaries. */
+/**
+ * Bytes that each word adds to each robot: one reference, plus one bit in the robot's bitset and in
+ * each copy of the bitset that is in flight.
+ */
 const WORD_BYTES = 16;
 
 /** Maximum virtual duration of a simulation, in milliseconds. */

@@ -15,14 +15,17 @@ interface SimulatorModule {
   readonly default?: System<unknown, unknown, SystemNode<unknown, unknown>>;
 }
 
-/** Hint shown when a system uses the platform's clock or randomness. */
+/**
+ * Alternative suggested in the error message when a simulated system uses the real clock or
+ * unseeded randomness.
+ */
 const REPLACEMENT_HINT = "the environment passed to create(): after, nowMs, wallMs, random";
 
 /**
  * Loads the simulator for a module.
  *
  * @param url A module that exports `simulate` or has a system as its default export. `undefined`
- *   selects the secret simulation.
+ *   selects the built-in simulation of robots that gossip a secret.
  */
 export async function loadSimulator(url: string | undefined): Promise<Simulate> {
   if (url === undefined) return simulate;

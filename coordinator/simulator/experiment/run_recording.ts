@@ -21,7 +21,11 @@ export class RunRecording {
   readonly #conditions: Condition[];
   readonly #known: number[];
 
-  /** @param emit Receives each completed block; {@linkcode end} flushes the last one. */
+  /**
+   * Creates an empty recording.
+   *
+   * @param emit Called with each completed block of events. {@linkcode end} flushes the last block.
+   */
   constructor(scenario: Scenario, emit: (block: RunBlock) => void) {
     this.#scenario = scenario;
     this.#emit = emit;
@@ -64,7 +68,7 @@ export class RunRecording {
         this.#message(atUs, "refused", step);
         break;
       case "refused":
-        // In this step `robot` is the receiver, so swap the endpoints.
+        // In this kind of step, `robot` is the receiver and `peer` is the sender, so swap them.
         this.#message(atUs, "refused", { ...step, robot: step.peer, peer: step.robot });
         break;
       case "altered":

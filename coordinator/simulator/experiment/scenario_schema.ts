@@ -15,7 +15,10 @@ const COUNT_MAX = 1_000_000;
 /** One microsecond, the simulator's time resolution. */
 const LATENCY_MS_MIN = 0.001;
 
-/** Each schema message completes the sentence "<field> must be ...". */
+/**
+ * Returns a schema for a bounded integer. Like all messages in this file, its error message
+ * completes the sentence "<field> must be ...".
+ */
 function integer(min: number, max: number): z.ZodNumber {
   const required = `an integer from ${min} to ${max}`;
   return z.number(required).int(required).min(min, required).max(max, required);

@@ -1,5 +1,5 @@
 /**
- * Seed ranges for sweeps, such as `7` or `1..60000` (inclusive).
+ * Parses and formats the range of seeds to simulate, such as `7` or `1..60000` (inclusive).
  *
  * @module
  */

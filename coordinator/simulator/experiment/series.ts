@@ -11,7 +11,10 @@ export interface Series {
   readonly base: Scenario;
   /** Fixed seed for all runs. By default, each run uses its number as the seed. */
   readonly seed?: string;
-  /** Enables swarm testing. Settings listed in `fixed` keep their values from `base`. */
+  /**
+   * Enables swarm testing, which picks random faults and settings for each seed. Settings listed in
+   * `fixed` keep their values from `base`.
+   */
   readonly swarm?: { readonly fixed: readonly Adjustable[] };
 }
 

@@ -21,19 +21,22 @@ interface FailingScenario {
 
 export type ShrunkScenario = Shrunk<FailingScenario>;
 
-/** Maximum number of candidates per shrink; takes a few seconds with ten robots. */
+/**
+ * Maximum number of candidate scenarios to run while shrinking one failure. With ten robots, this
+ * many runs take a few seconds.
+ */
 export const SHRINK_ATTEMPTS_MAX = 2000;
 
 /**
  * Extra seeds to try for each smaller candidate. Removing robots changes the random choices, so a
  * rare failure seldom reproduces with its original seed.
  */
-const OTHER_SEEDS = 20;
+const EXTRA_SEEDS = 20;
 
 /** Maximum number of passes over the shrinking steps. */
-const ROUNDS_MAX = 20;
+const PASSES_MAX = 20;
 
-/** Simplest settings: the defaults, without latency jitter. */
+/** Settings that the shrinker tries to revert to: the defaults, but without latency jitter. */
 const SIMPLEST_SETTINGS = {
   exchange: DEFAULT_SCENARIO.exchange,
   inboxMax: DEFAULT_SCENARIO.inboxMax,
@@ -44,13 +47,14 @@ const SIMPLEST_SETTINGS = {
 } as const;
 
 /**
- * Tick removal is skipped above this many ticks, where it would not make the trace readable anyway.
+ * The shrinker does not remove individual ticks from runs that have more ticks than this, because
+ * the trace would still be too long to read.
  */
 const TICKS_MAX = 4000;
 
 /**
- * Minimizes a scenario while the checker that failed first keeps failing. Yields scenarios to run,
- * starting with `scenario` itself, and receives their outcomes.
+ * Minimizes a failing scenario, accepting only reductions that still fail the same checker. Yields
+ * scenarios to run, starting with `scenario` itself, and receives their outcomes.
  *
  * @returns `undefined` if `scenario` does not fail.
  */
@@ -108,8 +112,9 @@ class ScenarioTrials {
   }
 
   *all(): Trials<Scenario> {
-    // Reduce the size first, trying several seeds; then make the seed-specific reductions.
-    yield* this.#untilStable(() => [this.#dropRules(OTHER_SEEDS), this.#shrinkWorld(OTHER_SEEDS)]);
+    // First reduce the number of rules, robots and words, trying several seeds for each candidate.
+    // Then keep the seed fixed and apply the finer reductions.
+    yield* this.#untilStable(() => [this.#dropRules(EXTRA_SEEDS), this.#shrinkWorld(EXTRA_SEEDS)]);
     yield* this.#untilStable(() => [
       this.#endEarlier(),
       this.#dropRules(0),
@@ -121,35 +126,35 @@ class ScenarioTrials {
   }
 
   *#untilStable(steps: () => readonly Trials<Scenario>[]): Trials<Scenario> {
-    for (let round = 0; round < ROUNDS_MAX; round++) {
+    for (let round = 0; round < PASSES_MAX; round++) {
       const before = this.#best;
       for (const step of steps()) yield* step;
       if (this.#best === before) return;
     }
   }
 
-  #withSeeds(candidate: Scenario, otherSeeds: number): Scenario[] {
-    const others = Array.from({ length: otherSeeds }, (_, i) => `${this.#seed}~${i + 1}`);
+  #withSeeds(candidate: Scenario, extraSeeds: number): Scenario[] {
+    const others = Array.from({ length: extraSeeds }, (_, i) => `${this.#seed}~${i + 1}`);
     return [candidate, ...others.map((seed) => ({ ...candidate, seed }))];
   }
 
-  *#dropRules(otherSeeds: number): Trials<Scenario> {
+  *#dropRules(extraSeeds: number): Trials<Scenario> {
     yield* minimize(this.#best.plan.rules, (rules) => {
       const candidate = this.#withRules(rules);
-      // A plan without rules needs no fault phase.
+      // If no fault rules remain, first try removing the fault phase entirely.
       const faultFree = rules.length === 0 ? [{ ...candidate, faultsMs: 0 }] : [];
-      return [...faultFree, candidate].flatMap((each) => this.#withSeeds(each, otherSeeds));
+      return [...faultFree, candidate].flatMap((each) => this.#withSeeds(each, extraSeeds));
     });
   }
 
-  *#shrinkWorld(otherSeeds: number): Trials<Scenario> {
+  *#shrinkWorld(extraSeeds: number): Trials<Scenario> {
     const smaller = (
       name: "robots" | "words" | "copies" | "fanout",
       change = (to: number): Scenario => ({ ...this.#best, [name]: to }),
     ): Trials<Scenario, boolean> =>
       firstThatFails(
         smallerNumbers(this.#best[name], 1).flatMap((to) =>
-          this.#withSeeds(change(to), otherSeeds),
+          this.#withSeeds(change(to), extraSeeds),
         ),
       );
     yield* smaller("robots", (to) => withRobots(this.#best, to));

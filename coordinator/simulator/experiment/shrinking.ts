@@ -74,8 +74,8 @@ export async function driveAsync<Request, Response, Result>(
 }
 
 /**
- * Hashes a candidate for deduplication. Full keys would be too large: a test may have 100,000
- * operations.
+ * Hashes a candidate so that duplicates can be skipped. Storing whole candidates would use too much
+ * memory, because a test may have 100,000 operations.
  */
 function fingerprint(candidate: unknown): string {
   return createHash("sha256").update(stringifyJson(candidate)).digest("base64");

@@ -8,9 +8,9 @@ import { type Report, SIGNAL, type Task, type WorkerSettings } from "./task.ts";
 
 export interface SimThreadOptions {
   /**
-   * A module that exports `simulate` or has a system as its default export.
+   * URL of a module that exports `simulate` or has a system as its default export.
    *
-   * @default the secret simulation
+   * @default the built-in `secret` system
    */
   readonly simulator?: URL | undefined;
   /** Heap size needed by one simulation, in MiB. The worker gets at least 4,096 MiB. */
@@ -26,7 +26,7 @@ export class WorkerExitError extends Error {
  * Size of V8's young generation, in MiB. Most simulation objects are short-lived, so a larger size
  * reduces copying during garbage collection.
  */
-const YOUNG_MB = 96;
+const YOUNG_GENERATION_MB = 96;
 
 /** Minimum heap limit, matching Node's default. */
 const HEAP_MB_MIN = 4096;
@@ -47,7 +47,7 @@ export class SimThread {
       workerData: settings,
       resourceLimits: {
         maxOldGenerationSizeMb: Math.max(HEAP_MB_MIN, heapMb),
-        maxYoungGenerationSizeMb: YOUNG_MB,
+        maxYoungGenerationSizeMb: YOUNG_GENERATION_MB,
       },
     });
     this.#worker.on("message", (report: Report) => this.#waiting?.onReport(report));
@@ -82,7 +82,7 @@ export class SimThread {
     });
   }
 
-  /** Asks the worker to stop and report after the current seed. */
+  /** Asks the worker to finish its current seed, then stop and return its results. */
   stop(): void {
     Atomics.store(this.#signals, SIGNAL.stop, 1);
   }

@@ -12,7 +12,7 @@ import { firstThatFails, type Trials } from "./delta_debugging.ts";
 /** A rule of any kind, viewed as a plain record. */
 type Fields = Readonly<Record<string, unknown>>;
 
-/** Fields whose simplest value is 1. */
+/** Rule fields that the shrinker tries to simplify by setting them to 1. */
 const COUNTS = ["rate", "enterRate", "leaveRate", "lossRate", "copies", "bytes", "times"];
 
 /** Smallest step by which a rule's time window is narrowed. */
@@ -111,7 +111,8 @@ function robotsOf(rule: Rule): string[] {
 }
 
 /**
- * Restricts a rule to the robots accepted by `kept`. Returns no rule if a robot list becomes empty.
+ * Restricts a rule to the robots for which `kept` returns true. Returns an empty array if that
+ * would leave one of the rule's robot lists empty.
  */
 function withNames(rule: Rule, kept: (name: string) => boolean): Rule[] {
   const fields: Record<string, unknown> = { ...rule };

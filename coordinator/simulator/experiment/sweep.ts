@@ -8,20 +8,26 @@ import { countSeeds, type SeedRange } from "./seeds.ts";
 import { SimThread, type SimThreadOptions, WorkerExitError } from "./sim_thread.ts";
 import { Tally, type TallyData } from "./tally.ts";
 
-/** Maximum seeds per chunk. A chunk takes a fraction of a second, which keeps the load balanced. */
+/**
+ * Maximum number of seeds given to a worker at a time (one chunk). Small chunks finish in a
+ * fraction of a second, which keeps the load balanced.
+ */
 const CHUNK_SEEDS_MAX = 200;
 
-/** Maximum total robots per chunk, so that large scenarios get fewer seeds per chunk. */
+/**
+ * Limit on the number of seeds in a chunk times the number of robots, so that large scenarios get
+ * fewer seeds per chunk.
+ */
 const CHUNK_ROBOTS_MAX = 10_000;
 
 /** Minimum chunks per worker, so that workers finish at about the same time. */
 const CHUNKS_PER_JOB = 4;
 
 /** Grace period for workers to finish their current seed before they are terminated. */
-const STOP_MS = 2000;
+const STOP_TIMEOUT_MS = 2000;
 
 /** Interval between progress reports. */
-const PROGRESS_MS = 100;
+const PROGRESS_INTERVAL_MS = 100;
 
 export interface SweepOptions extends SimThreadOptions {
   readonly series: Series;
@@ -37,7 +43,7 @@ export interface SweepOptions extends SimThreadOptions {
 export interface SweepProgress {
   /** Number of completed seeds, including those completed out of order. */
   readonly done: number;
-  /** Number of failing runs in the contiguous prefix of completed seeds. */
+  /** Number of failing runs so far. A run is counted only after all earlier seeds have finished. */
   readonly failures: number;
   readonly elapsedMs: number;
 }
@@ -72,9 +78,9 @@ class Sweep {
   readonly #outOfOrder = new Map<number, { done: number; tally: TallyData }>();
   /** First seed not yet assigned to a worker. */
   #unassigned: number;
-  /** First seed not yet merged into the tally. */
+  /** First seed whose result has not yet been added to the statistics. */
   #next: number;
-  #died: string | undefined;
+  #crashMessage: string | undefined;
   #stopping = false;
 
   constructor(options: SweepOptions) {
@@ -104,7 +110,7 @@ class Sweep {
         failures: this.#tally.failures,
         elapsedMs: elapsedMs(),
       });
-    const timer = setInterval(reportProgress, PROGRESS_MS);
+    const timer = setInterval(reportProgress, PROGRESS_INTERVAL_MS);
     try {
       const needed = Math.min(jobs, Math.ceil(countSeeds(seeds) / this.#chunkSeeds));
       if (signal?.aborted !== true) {
@@ -120,11 +126,11 @@ class Sweep {
       tally: this.#tally,
       elapsedMs: elapsedMs(),
       ...(this.#next <= seeds.last && { next: this.#next }),
-      ...(this.#died !== undefined && { died: this.#died }),
+      ...(this.#crashMessage !== undefined && { died: this.#crashMessage }),
     };
   }
 
-  /** Starts a worker and feeds it chunks until none remain. */
+  /** Starts a worker and assigns it ranges of seeds until none remain. */
   async #work(): Promise<void> {
     const thread = new SimThread(this.#options);
     this.#threads.push(thread);
@@ -143,7 +149,8 @@ class Sweep {
 
   #nextChunk(): Chunk | undefined {
     const { last } = this.#options.seeds;
-    if (this.#stopping || this.#died !== undefined || this.#unassigned > last) return undefined;
+    if (this.#stopping || this.#crashMessage !== undefined || this.#unassigned > last)
+      return undefined;
     const first = this.#unassigned;
     const count = Math.min(this.#chunkSeeds, last - first + 1);
     this.#unassigned = first + count;
@@ -162,11 +169,11 @@ class Sweep {
   }
 
   #onWorkerExit({ first, count }: Chunk, done: number, reason: string): void {
-    // Exits during shutdown are expected. After a crash, the other workers finish their current
-    // chunks but get no more.
+    // Ignore workers that exit during shutdown. Any other exit is a crash: the remaining workers
+    // finish their current seed ranges and are not assigned new ones.
     if (this.#stopping) return;
     const range = `${first}..${first + count - 1}`;
-    this.#died = `the worker for seeds ${range} crashed at seed ${first + done}: ${reason}`;
+    this.#crashMessage = `the worker for seeds ${range} crashed at seed ${first + done}: ${reason}`;
   }
 
   #stop(): void {
@@ -175,7 +182,7 @@ class Sweep {
     for (const thread of this.#threads) thread.stop();
     setTimeout(() => {
       for (const thread of this.#threads) void thread.terminate();
-    }, STOP_MS).unref();
+    }, STOP_TIMEOUT_MS).unref();
   }
 
   #done(): number {

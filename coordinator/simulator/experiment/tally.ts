@@ -12,7 +12,7 @@ import type { Scenario } from "../world/scenario.ts";
 /** Maximum number of violations stored. Further violations are only counted. */
 export const VIOLATIONS_KEPT_MAX = 20;
 
-/** Histogram buckets per round. */
+/** Resolution of the convergence time histogram, in buckets per gossip round. */
 const BUCKETS_PER_ROUND = 10;
 
 /** A failing seed and its first violation. */
@@ -41,17 +41,23 @@ export interface TallyData {
   readonly done: number;
   readonly earlyDone: number;
   readonly unconverged: number;
-  /** Histogram of rounds to convergence, keyed by tenths of a round. */
+  /** Histogram of convergence times. Keys are in tenths of a gossip round. */
   readonly rounds: ReadonlyMap<number, number>;
-  /** Totals by rule kind. */
+  /** Run counts and firing counts for each kind of fault rule. */
   readonly rules: ReadonlyMap<string, RuleCount>;
-  /** Firing counts by rule index. Meaningful only if all runs use the same plan. */
+  /**
+   * Number of times each fault rule fired, by rule index. Meaningful only if all runs use the same
+   * fault plan.
+   */
   readonly firedByIndex: readonly number[];
   readonly failures: number;
   readonly found: readonly SeedFailure[];
 }
 
-/** Rounds to convergence, over the runs that converged. */
+/**
+ * Statistics on the number of gossip rounds needed to converge. Runs that did not converge are
+ * excluded.
+ */
 export interface RoundStats {
   readonly median: number;
   readonly p99: number;
@@ -65,7 +71,8 @@ export class Tally {
   payloads = 0;
   generations = 0;
   /**
-   * Number of "done" reports. `earlyDone` counts those made while another robot was missing a word.
+   * Number of times a robot reported that it was done. `earlyDone` counts the reports made while
+   * another robot was still missing a word.
    */
   done = 0;
   earlyDone = 0;
@@ -80,24 +87,30 @@ export class Tally {
   readonly #firedByIndex: number[] = [];
   readonly #found: SeedFailure[] = [];
 
-  /** The first violations, in insertion order. */
+  /**
+   * The first {@linkcode VIOLATIONS_KEPT_MAX} failing seeds and their violations, in the order in
+   * which they were added.
+   */
   get found(): readonly SeedFailure[] {
     return this.#found;
   }
 
-  /** Totals by rule kind, in order of first appearance. */
+  /** Run counts and firing counts for each kind of fault rule, in order of first appearance. */
   get rules(): ReadonlyMap<string, RuleCount> {
     return this.#rules;
   }
 
-  /** Firing counts by rule index. Meaningful only if all runs use the same plan. */
+  /**
+   * Number of times each fault rule fired, by rule index. Meaningful only if all runs use the same
+   * fault plan.
+   */
   get firedByIndex(): readonly number[] {
     return this.#firedByIndex;
   }
 
   /**
-   * Order-independent hash of all seeds and traces, as 16 hex digits. For a single run, that run's
-   * trace hash.
+   * Order-independent hash of all seeds and traces, as 16 hex digits. If there is only one run,
+   * this is the trace hash of that run.
    */
   get traceHash(): string {
     if (this.runs === 1) return this.#trace;

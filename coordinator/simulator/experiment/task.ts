@@ -33,7 +33,7 @@ export interface WorkerSettings {
 
 /** Indexes into the shared signal array. */
 export const SIGNAL = {
-  /** Set to 1 to stop after the current seed. */
+  /** The main thread sets this entry to 1 to stop the worker after its current seed. */
   stop: 0,
   /** Number of seeds completed in the current task. */
   done: 1,

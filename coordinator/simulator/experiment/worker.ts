@@ -15,7 +15,10 @@ import { type Simulate, trial } from "./trial.ts";
 const { simulator, signals } = workerData as WorkerSettings;
 const shared = new Int32Array(signals);
 const program = await loadSimulator(simulator);
-/** Shared by all runs, because allocating a wheel takes longer than a small run. */
+/**
+ * All runs share one timing wheel, because allocating it takes longer than simulating a small
+ * scenario.
+ */
 const wheel = new TimingWheel();
 const run: Simulate = (scenario, options) => program(scenario, { wheel, ...options });
 

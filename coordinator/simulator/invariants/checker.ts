@@ -18,7 +18,9 @@ export interface GroundTruth {
   readonly fanout: number;
   readonly quietMs: number;
   readonly inboxMax: number;
-  /** Maximum size of the words in one update. An update always has at least one word. */
+  /**
+   * Maximum total size of the words in one update, in bytes. A single word may exceed this limit.
+   */
   readonly updateBytesMax: number;
 }
 
@@ -27,7 +29,7 @@ export interface RobotView {
   /** Zero-based robot index. */
   readonly index: number;
   readonly id: RobotId;
-  /** Current generation, starting at 1. */
+  /** Number of times the robot has started, including the current start. */
   readonly generation: number;
   readonly known: Bitset;
   word(index: number): Uint8Array | undefined;
@@ -38,7 +40,7 @@ export interface RobotView {
 /** A gossip message. The sender reuses the object, so copy any data you retain. */
 export type SecretMessage = Message<Bitset, readonly IndexedValue[]>;
 
-/** A message with an opaque summary and update. */
+/** A gossip message whose `summary` and `update` fields may have any type. */
 export type AnyMessage = Message<unknown, unknown>;
 
 /** Result of a robot's attempt to claim the winner key. */
@@ -63,17 +65,26 @@ export interface Violation {
 export interface Checker<View = RobotView, Sent = SecretMessage> {
   readonly name: string;
   readonly violations: readonly Violation[];
-  /** Called when a robot starts or restarts. At this point `robot.known` is its share. */
+  /**
+   * Called when a robot starts or restarts. At this point, `robot.known` contains only the words
+   * initially assigned to the robot (its share).
+   */
   generationStarted?(robot: View, atMs: number): void;
   /**
    * Called when a robot crashes. `panicked` means that the robot itself detected an invariant
    * violation.
    */
   generationEnded?(robot: View, panicked: boolean, atMs: number): void;
-  /** Called before a tick, and before `sent` for any message that the tick produces. */
+  /**
+   * Called at the start of a robot's gossip tick, before the `sent` hook runs for any of the tick's
+   * messages.
+   */
   ticking?(robot: View, atMs: number): void;
   ticked?(robot: View, atMs: number): void;
-  /** Called before a robot handles a message, and before `sent` for any reply. */
+  /**
+   * Called just before a robot handles a message, and therefore before the `sent` hook runs for its
+   * reply.
+   */
   receiving?(robot: View, message: Sent, atMs: number): void;
   /** Called after a robot has handled a message. */
   received?(robot: View, message: Sent, atMs: number): void;
@@ -85,11 +96,11 @@ export interface Checker<View = RobotView, Sent = SecretMessage> {
   queued?(robot: number, backlog: number, atMs: number): void;
   /** Called when a robot reports that it is done. */
   done?(robot: View, atMs: number): void;
-  /** Called when a robot receives the result of its claim. */
+  /** Called when a robot receives the result of its attempt to claim the winner key. */
   claimed?(robot: View, result: ClaimResult, atMs: number): void;
   /** Called when a robot has written `bytes` to the output file. */
   wrote?(robot: View, bytes: Uint8Array, atMs: number): void;
-  /** Called when a fault permanently deletes a robot's share. */
+  /** Called when a fault permanently deletes a robot's share of the secret. */
   forgot?(robot: number, atMs: number): void;
   /** Called when a fault deletes the winner key. */
   storeForgot?(atMs: number): void;

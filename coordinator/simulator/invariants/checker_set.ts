@@ -13,8 +13,8 @@ type Hook = Exclude<keyof Checker, "name" | "violations">;
 type With<H extends Hook, V, S> = Checker<V, S> & Required<Pick<Checker<V, S>, H>>;
 
 /**
- * Calls each hook on every checker, in order. The hottest hooks are unrolled to keep each call site
- * monomorphic, which is twice as fast as a loop.
+ * Calls each hook on every checker, in order. For the most frequently called hooks, the loop is
+ * unrolled to keep each call site monomorphic, which doubles the speed.
  */
 export class CheckerSet<View = RobotView, Sent = SecretMessage> implements Required<
   Omit<Checker<View, Sent>, "name">
@@ -22,7 +22,7 @@ export class CheckerSet<View = RobotView, Sent = SecretMessage> implements Requi
   readonly #checkers: readonly Checker<View, Sent>[];
   readonly #lists: readonly (readonly Violation[])[];
   /** Number of violations already copied from each checker to {@linkcode violations}. */
-  readonly #taken: number[];
+  readonly #copiedCounts: number[];
   readonly #violations: Violation[] = [];
   readonly #ticking: readonly With<"ticking", View, Sent>[];
   readonly #ticked: readonly With<"ticked", View, Sent>[];
@@ -34,7 +34,7 @@ export class CheckerSet<View = RobotView, Sent = SecretMessage> implements Requi
   constructor(checkers: readonly Checker<View, Sent>[]) {
     this.#checkers = checkers;
     this.#lists = checkers.map(({ violations }) => violations);
-    this.#taken = checkers.map(() => 0);
+    this.#copiedCounts = checkers.map(() => 0);
     this.#ticking = withHook(checkers, "ticking");
     this.#ticked = withHook(checkers, "ticked");
     this.#receiving = withHook(checkers, "receiving");
@@ -52,8 +52,8 @@ export class CheckerSet<View = RobotView, Sent = SecretMessage> implements Requi
   get violations(): readonly Violation[] {
     const fresh: Violation[] = [];
     for (const [i, list] of this.#lists.entries()) {
-      fresh.push(...list.slice(this.#taken[i]));
-      this.#taken[i] = list.length;
+      fresh.push(...list.slice(this.#copiedCounts[i]));
+      this.#copiedCounts[i] = list.length;
     }
     fresh.sort((a, b) => a.atMs - b.atMs);
     this.#violations.push(...fresh.slice(0, VIOLATIONS_MAX - this.#violations.length));

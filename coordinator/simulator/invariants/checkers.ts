@@ -1,5 +1,5 @@
 /**
- * The checkers for the secret simulation.
+ * Invariant checkers for the built-in `secret` system.
  *
  * @module
  */
@@ -45,8 +45,8 @@ export function secretCheckers(truth: GroundTruth): {
 }
 
 /**
- * Creates only the checkers that ignore message content, for robots that use a reconciliation
- * strategy.
+ * Creates only the checkers that do not inspect message content. Used when robots run a
+ * reconciliation strategy, which has its own message format.
  */
 export function contentFreeCheckers(truth: GroundTruth): {
   readonly all: readonly Checker<RobotView, AnyMessage>[];

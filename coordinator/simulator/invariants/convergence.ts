@@ -11,7 +11,7 @@ import { formatList } from "../../../robots/engine/format.ts";
 export class Convergence extends Findings implements Checker {
   readonly #words: number;
   readonly #alive: Uint8Array;
-  /** 1 for each robot that has reported "done" in its current generation. */
+  /** Per-robot flag, set to 1 if the robot has reported "done" since it last started. */
   readonly #done: Uint8Array;
 
   constructor({ robots, words }: GroundTruth) {
@@ -37,25 +37,25 @@ export class Convergence extends Findings implements Checker {
   ended(robots: readonly RobotView[], atMs: number): void {
     const views: (RobotView | undefined)[] = Array.from({ length: this.#alive.length });
     for (const robot of robots) if (this.#alive[robot.index]) views[robot.index] = robot;
-    const behind: string[] = [];
+    const problems: string[] = [];
     let last = -1;
     for (const [index, view] of views.entries()) {
       const problem = this.#checkRobot(index, view);
       if (problem === undefined) continue;
-      behind.push(`${robotName(index)} ${problem}`);
+      problems.push(`${robotName(index)} ${problem}`);
       last = index;
     }
-    if (behind.length === 0) return;
+    if (problems.length === 0) return;
     // If several robots failed, report a cluster-wide violation.
-    const robot = behind.length === 1 ? last : -1;
-    const what = `every robot must be up, complete and done at the end: ${formatList(behind)}`;
+    const robot = problems.length === 1 ? last : -1;
+    const what = `every robot must be running, know every word and be done when the run ends: ${formatList(problems)}`;
     this.report(atMs, robot, what);
   }
 
   #checkRobot(index: number, robot: RobotView | undefined): string | undefined {
     if (robot === undefined) return "is down";
-    const lacking = this.#words - robot.known.count;
-    if (lacking > 0) return `lacks ${lacking} of ${this.#words} words`;
+    const missingCount = this.#words - robot.known.count;
+    if (missingCount > 0) return `lacks ${missingCount} of ${this.#words} words`;
     return this.#done[index] ? undefined : "is not done";
   }
 }

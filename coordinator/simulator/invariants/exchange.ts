@@ -1,9 +1,10 @@
 /**
  * Checks every message against an independent model of the gossip exchange.
  *
- * On a tick, a robot sends its summary and the request and offer flags to `fanout` distinct peers.
- * A reply contains the words that the peer is missing, if the peer requested them, and a summary,
- * if the peer offered words that the robot is missing. Otherwise there is no reply.
+ * On each tick, a robot sends a summary of its known words to `fanout` distinct peers, with flags
+ * that request or offer an update. If the sender requested an update, the reply contains the words
+ * that the sender is missing. If the sender offered words that the receiver is missing, the reply
+ * contains the receiver's summary. If neither applies, there is no reply.
  *
  * The model uses different bitset operations than the robot, so that it also detects bitset bugs.
  *
@@ -21,10 +22,10 @@ import { pluralize } from "../../../robots/engine/format.ts";
 const WORD_OVERHEAD_BYTES = 14;
 
 /**
- * Sampling interval for bit-by-bit scans of summaries and updates. Scanning all of them would
+ * Only one in this many summaries and updates is checked bit by bit. Checking all of them would
  * dominate the run time, and bitset bugs recur often enough to be caught by sampling.
  */
-const SCANNED_EVERY = 64;
+const SCAN_INTERVAL = 64;
 
 const NO_ROBOT = -1;
 
@@ -39,7 +40,10 @@ export class ExchangeModel extends Findings implements Checker {
   #tick = 0;
   #summaries = 0;
   #updates = 0;
-  /** The robot currently ticking or receiving; `#sent` counts its messages in this step. */
+  /**
+   * Index of the robot that is currently handling a tick or a message. `#sent` counts the messages
+   * it has sent while doing so.
+   */
   #actor = NO_ROBOT;
   #sent = 0;
   /** The message being handled; `undefined` during a tick. */
@@ -84,7 +88,7 @@ export class ExchangeModel extends Findings implements Checker {
     this.#sent = 0;
     if (message.summary === undefined) return;
     this.#summaries += 1;
-    if (this.#summaries % SCANNED_EVERY === 0) this.#countBits(index, message.summary, atMs);
+    if (this.#summaries % SCAN_INTERVAL === 0) this.#countBits(index, message.summary, atMs);
   }
 
   received(robot: RobotView, message: SecretMessage, atMs: number): void {
@@ -138,11 +142,11 @@ export class ExchangeModel extends Findings implements Checker {
     if (this.#ids[to] !== request.from) {
       return `must reply to ${request.from}, but replied to ${robotName(to)}`;
     }
-    const asks = request.offersUpdate && remote.nextBeyond(known, 0) >= 0;
-    if (message.wantsUpdate !== asks || message.offersUpdate) {
-      return `must reply ${asks ? "with an update request" : "without an update request"}, got ${flagsOf(message)}`;
+    const needsUpdate = request.offersUpdate && remote.nextBeyond(known, 0) >= 0;
+    if (message.wantsUpdate !== needsUpdate || message.offersUpdate) {
+      return `must reply ${needsUpdate ? "with an update request" : "without an update request"}, got ${flagsOf(message)}`;
     }
-    if (asks) {
+    if (needsUpdate) {
       const problem = checkSummary(known, message.summary);
       if (problem !== undefined) return problem;
     } else if (message.summary !== undefined) {
@@ -150,7 +154,7 @@ export class ExchangeModel extends Findings implements Checker {
     }
     if (!request.wantsUpdate || !known.exceeds(remote)) {
       if (message.update !== undefined) return "replied with an unnecessary update";
-      return asks ? undefined : "sent an empty reply";
+      return needsUpdate ? undefined : "sent an empty reply";
     }
     return this.#checkUpdate(known, remote, message.update);
   }
@@ -167,7 +171,7 @@ export class ExchangeModel extends Findings implements Checker {
     const { words, updateBytesMax } = this.#truth;
     if (update === undefined) return "replied without the requested update";
     this.#updates += 1;
-    const scans = this.#updates % SCANNED_EVERY === 0;
+    const scans = this.#updates % SCAN_INTERVAL === 0;
     let bytes = 0;
     let at = 0;
     let last = -1;

@@ -12,7 +12,7 @@ import { robotName } from "../../../robots/engine/ids.ts";
 const STAMP_MAX = 0xffff_ffff;
 
 export class LamportOrder extends Findings implements Checker {
-  /** Highest timestamp that each robot has sent or received in its current generation. */
+  /** Highest Lamport timestamp that each robot has sent or received since it last started. */
   readonly #highest: Uint32Array;
 
   constructor({ robots }: GroundTruth) {

@@ -1,6 +1,6 @@
 /**
- * Checks that message IDs are unique. An ID consists of the sender, its generation, which increases
- * on every restart, and a gapless sequence number.
+ * Checks that message IDs are unique. An ID has three parts: the sender's ID, the sender's
+ * generation (which increases on every restart), and a consecutive sequence number.
  *
  * @module
  */
@@ -14,7 +14,7 @@ export class MessageIds extends Findings implements Checker {
   readonly #ids: (RobotId | undefined)[];
   /** Latest generation of each robot; 0 before its first start. */
   readonly #generations: Int32Array;
-  /** Number of messages each robot has sent in its latest generation. */
+  /** Number of messages each robot has sent since it last started. */
   readonly #seqs: Int32Array;
 
   constructor({ robots }: GroundTruth) {

@@ -1,6 +1,6 @@
 /**
- * Checks that a robot's state only grows within a generation. A robot starts with its share and
- * gains exactly the words in the updates it receives.
+ * Checks that a robot never loses words except by restarting. A robot starts with its share of the
+ * secret and gains exactly the words in the updates it receives.
  *
  * @module
  */
@@ -13,7 +13,10 @@ import { robotName } from "../../../robots/engine/ids.ts";
 export class Monotone extends Findings implements Checker {
   /** Last observed word set of each running robot. */
   readonly #seen: (Bitset | undefined)[];
-  /** Each robot's share: `undefined` before its first start, `"none"` once permanently lost. */
+  /**
+   * The words that each robot starts with. An entry is `undefined` before the robot's first start,
+   * and `"none"` after a fault has deleted those words.
+   */
   readonly #shares: (Bitset | "none" | undefined)[];
   /** The robot currently handling a message, and that message's update, if any. */
   #receiver = 0;

@@ -1,6 +1,6 @@
 /**
- * Checks that every word always exists in a running robot's memory or in a persisted share.
- * Otherwise the word is unrecoverable.
+ * Checks that every word of the secret always exists either in a running robot's memory or in a
+ * robot's persisted initial words (its share). Otherwise the word is unrecoverable.
  *
  * @module
  */
@@ -9,7 +9,10 @@ import type { Checker, RobotView, SecretMessage, GroundTruth } from "./checker.t
 import { Findings } from "./findings.ts";
 import { robotName } from "../../../robots/engine/ids.ts";
 
-/** Flags for where a robot holds a word: in memory, or in its persisted share. */
+/**
+ * Bit flags that record where a robot holds a word: in memory, or in its persisted share of the
+ * secret.
+ */
 const KNOWN = 1;
 const SHARE = 2;
 
@@ -21,9 +24,12 @@ export class NoLostWord extends Findings implements Checker {
   readonly #flags: Uint8Array;
   /** Number of copies of each word. */
   readonly #holders: Int32Array;
-  /** 1 for each robot whose share has been observed. */
+  /** Per-robot flag, set to 1 once the checker has seen which words the robot starts with. */
   readonly #shareSeen: Uint8Array;
-  /** Number of shares not yet observed. No word is reported as lost until this is 0. */
+  /**
+   * Number of robots whose initial words the checker has not seen yet. No word is reported as lost
+   * until this reaches 0.
+   */
   #unseen: number;
 
   constructor({ robots, words }: GroundTruth) {
@@ -65,7 +71,10 @@ export class NoLostWord extends Findings implements Checker {
     this.#markShareSeen(robot, atMs);
   }
 
-  /** Marks a robot's share as observed. After the last share, checks that every word has a copy. */
+  /**
+   * Records that a robot's initial words have been seen. Once this holds for all robots, checks
+   * that every word has at least one copy.
+   */
   #markShareSeen(robot: number, atMs: number): void {
     if (this.#shareSeen[robot]) return;
     this.#shareSeen[robot] = 1;

@@ -1,7 +1,7 @@
 /**
- * Checks that a robot reports "done" once per generation, on the first tick at which it knows every
- * word and the quiet period has elapsed on its local clock, and that it claims the winner key only
- * afterward.
+ * Checks when robots report "done". A robot must report exactly once per start, on the first tick
+ * at which it knows every word and has learned nothing new for `quietMs` on its local clock (the
+ * quiet period). It may claim the winner key only after that report.
  *
  * @module
  */
@@ -14,7 +14,7 @@ export class PrematureWinner extends Findings implements Checker {
   readonly #words: number;
   readonly #quietMs: number;
   readonly #counts: Int32Array;
-  /** Start of each robot's quiet period, on its local clock. */
+  /** Local clock time at which each robot's quiet period (time without new words) began. */
   readonly #quietSinceMs: Float64Array;
   readonly #done: Uint8Array;
 
@@ -47,7 +47,7 @@ export class PrematureWinner extends Findings implements Checker {
     if (this.#done[index] || this.#counts[index]! < this.#words) return;
     const quietMs = robot.clockMs - this.#quietSinceMs[index]!;
     if (quietMs < this.#quietMs) return;
-    const problem = `${robotName(index)} must report done once complete and quiet for ${this.#quietMs} ms, but has not after ${quietMs} ms`;
+    const problem = `${robotName(index)} knows every word and must report done after ${this.#quietMs} ms without new words, but has not done so after ${quietMs} ms`;
     this.report(atMs, index, problem);
   }
 
@@ -67,10 +67,10 @@ export class PrematureWinner extends Findings implements Checker {
       this.report(atMs, index, `${name} reported done twice in one generation`);
     }
     this.#done[index] = 1;
-    const lacking = this.#words - robot.known.count;
+    const missingCount = this.#words - robot.known.count;
     const quietMs = robot.clockMs - this.#quietSinceMs[index]!;
-    if (lacking > 0) {
-      const problem = `${name} reported done while missing ${lacking} of ${pluralize(this.#words, "word")}`;
+    if (missingCount > 0) {
+      const problem = `${name} reported done while missing ${missingCount} of ${pluralize(this.#words, "word")}`;
       this.report(atMs, index, problem);
     } else if (quietMs < this.#quietMs) {
       const problem = `${name} must be quiet for ${this.#quietMs} ms before reporting done, got ${quietMs} ms`;

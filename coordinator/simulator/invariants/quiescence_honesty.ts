@@ -12,11 +12,14 @@ import { pluralize } from "../../../robots/engine/format.ts";
 
 export class QuiescenceHonesty extends Findings implements Checker {
   readonly #words: number;
-  /** Word count of each robot, or the size of its share while it is down. */
+  /**
+   * Number of words each robot knows. For a crashed robot, this is the number of words it will
+   * restart with.
+   */
   readonly #counts: Int32Array;
-  /** Size of each robot's share; -1 until observed. */
+  /** Number of words each robot starts with, or -1 if not known yet. */
   readonly #shares: Int32Array;
-  #lacking: number;
+  #incompleteCount: number;
   #doneCount = 0;
   #earlyCount = 0;
 
@@ -25,15 +28,18 @@ export class QuiescenceHonesty extends Findings implements Checker {
     this.#words = words.length;
     this.#counts = new Int32Array(robots);
     this.#shares = new Int32Array(robots).fill(-1);
-    this.#lacking = words.length > 0 ? robots : 0;
+    this.#incompleteCount = words.length > 0 ? robots : 0;
   }
 
-  /** Number of "done" reports across all generations. */
+  /** Total number of times a robot reported "done", including repeated reports after restarts. */
   get doneCount(): number {
     return this.#doneCount;
   }
 
-  /** Number of "done" reports made while another robot, up or down, was missing a word. */
+  /**
+   * Number of times a robot reported "done" while another robot (running or crashed) was missing a
+   * word.
+   */
   get earlyCount(): number {
     return this.#earlyCount;
   }
@@ -52,11 +58,11 @@ export class QuiescenceHonesty extends Findings implements Checker {
   }
 
   done({ index, known }: RobotView, atMs: number): void {
-    const lacking = this.#words - known.count;
+    const missingCount = this.#words - known.count;
     this.#doneCount += 1;
-    if (this.#lacking > (lacking > 0 ? 1 : 0)) this.#earlyCount += 1;
-    if (lacking === 0) return;
-    const problem = `${robotName(index)} reported done while missing ${pluralize(lacking, "word")}`;
+    if (this.#incompleteCount > (missingCount > 0 ? 1 : 0)) this.#earlyCount += 1;
+    if (missingCount === 0) return;
+    const problem = `${robotName(index)} reported done while missing ${pluralize(missingCount, "word")}`;
     this.report(atMs, index, problem);
   }
 
@@ -67,7 +73,7 @@ export class QuiescenceHonesty extends Findings implements Checker {
   #set(robot: number, count: number): void {
     const before = this.#counts[robot]!;
     this.#counts[robot] = count;
-    if (before === this.#words) this.#lacking += 1;
-    if (count === this.#words) this.#lacking -= 1;
+    if (before === this.#words) this.#incompleteCount += 1;
+    if (count === this.#words) this.#incompleteCount -= 1;
   }
 }

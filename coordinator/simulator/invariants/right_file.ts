@@ -9,7 +9,7 @@ import { robotName } from "../../../robots/engine/ids.ts";
 
 export class RightFile extends Findings implements Checker {
   readonly #words: readonly Uint8Array[];
-  /** 1 for each robot that has reported "done" in its current generation. */
+  /** Per-robot flag, set to 1 if the robot has reported "done" since it last started. */
   readonly #done: Uint8Array;
 
   constructor({ robots, words }: GroundTruth) {

@@ -1,6 +1,7 @@
 /**
- * Checks that at most one robot wins unless the store loses the winner key, that only a robot with
- * a valid claim writes the file (once per generation), and that the file is eventually written.
+ * Checks three properties: at most one robot wins unless the store loses the winner key; only a
+ * robot that has claimed the key writes the output file, at most once per start; and the file is
+ * eventually written.
  *
  * @module
  */
@@ -12,17 +13,21 @@ import { formatList, times } from "../../../robots/engine/format.ts";
 const NEVER = -1;
 
 export class SingleWinner extends Findings implements Checker {
-  /** Per-robot flags for the current generation. */
+  /** Per-robot flags that describe the robot's state since it last started. */
   readonly #alive: Uint8Array;
   readonly #done: Uint8Array;
   readonly #holdsClaim: Uint8Array;
   readonly #wrote: Uint8Array;
   /**
-   * Earliest epoch in which each robot's pending claim can have been decided. An epoch ends when
-   * the store loses the winner key, so a delayed reply may belong to an earlier epoch.
+   * For each robot, the earliest epoch in which the store could have processed its pending claim of
+   * the winner key. A new epoch begins whenever the store loses the key, so a delayed reply may
+   * belong to an earlier epoch.
    */
   readonly #earliest: Int32Array;
-  /** Earliest possible epoch of each robot's latest win. */
+  /**
+   * For each robot, the earliest epoch in which its latest successful claim of the winner key could
+   * have been processed.
+   */
   readonly #won: Int32Array;
   #epoch = 0;
   #files = 0;
@@ -91,7 +96,8 @@ export class SingleWinner extends Findings implements Checker {
   }
 
   /**
-   * Each epoch has at most one winner, so at most k robots can have won within the last k epochs.
+   * Checks that at most k robots have won within the last k epochs. An epoch lasts until the store
+   * loses the winner key, so it has at most one winner.
    */
   #countWinners(index: number, earliest: number, atMs: number): void {
     for (let first = earliest; first >= 0; first--) {

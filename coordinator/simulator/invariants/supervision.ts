@@ -1,6 +1,6 @@
 /**
- * Checks that crashed robots restart soon after faults end, that each robot runs one generation at
- * a time, and that undecodable messages do not change its state.
+ * Checks that crashed robots restart soon after faults end, that no two instances of a robot run at
+ * the same time, and that undecodable messages do not change a robot's state.
  *
  * @module
  */
@@ -9,8 +9,11 @@ import { Findings } from "./findings.ts";
 import { robotName } from "../../../robots/engine/ids.ts";
 import { pluralize, formatList } from "../../../robots/engine/format.ts";
 
-/** Maximum downtime after faults end: up to 5 s of restart backoff, plus a margin for the host. */
-export const RESTART_MS_MAX = 10_000;
+/**
+ * Time within which a robot must restart after faults end: up to 5 s of restart backoff, plus a
+ * safety margin.
+ */
+export const RESTART_TIMEOUT_MS = 10_000;
 
 export class Supervision extends Findings implements Checker {
   readonly #alive: Uint8Array;
@@ -32,8 +35,8 @@ export class Supervision extends Findings implements Checker {
       this.report(atMs, index, `${name} started while its previous generation was still running`);
     }
     const downMs = this.#healedMs === undefined ? 0 : atMs - this.#restartableSinceMs(index);
-    if (downMs > RESTART_MS_MAX) {
-      const problem = `${name} must restart within ${RESTART_MS_MAX} ms after faults end, but took ${downMs} ms`;
+    if (downMs > RESTART_TIMEOUT_MS) {
+      const problem = `${name} must restart within ${RESTART_TIMEOUT_MS} ms after faults end, but took ${downMs} ms`;
       this.report(atMs, index, problem);
     }
     this.#alive[index] = 1;
@@ -70,7 +73,10 @@ export class Supervision extends Findings implements Checker {
     this.report(atMs, down.length === 1 ? down[0]! : -1, problem);
   }
 
-  /** Returns the later of the robot's last crash and the end of faults. */
+  /**
+   * Returns the time of the robot's last crash or the time at which faults ended, whichever is
+   * later.
+   */
   #restartableSinceMs(index: number): number {
     const downMs = this.#downSinceMs[index]!;
     return this.#healedMs === undefined || downMs > this.#healedMs ? downMs : this.#healedMs;

@@ -7,15 +7,18 @@ import { find } from "../../ui/web/client/dom.ts";
 import { showSlider } from "../../ui/web/client/fault_controls.ts";
 import type { Settings } from "./settings.ts";
 
-/** Stops of the robot slider. A linear scale would make small clusters hard to select. */
+/**
+ * Cluster sizes selectable with the slider. A linear scale would make small clusters hard to
+ * select.
+ */
 const SIZES = [2, 5, 10, 20, 40, 100, 200, 500, 1000];
 
 /** Sliders that map directly to a setting, with their units. */
 const SLIDERS = [
   ["words", ""],
   ["fanout", ""],
-  ["loss", " %"],
-  ["duplicate", " %"],
+  ["loss", "%"],
+  ["duplicate", "%"],
   ["delayMs", " ms"],
   ["quietMs", " ms"],
 ] as const;

@@ -11,7 +11,7 @@ export interface LessonStep {
   readonly settings: Partial<Settings>;
 }
 
-/** Shown after the lesson and when opening a link to a run. */
+/** Text shown after the tutorial ends, or when the user opens a shared link to a run. */
 export const FREE_PLAY: Omit<LessonStep, "settings"> = {
   title: "Try it yourself",
   text: "Change any setting below while the simulation runs. The URL encodes the entire run, so anyone who opens it sees the same result.",
@@ -55,7 +55,7 @@ export const LESSON: readonly LessonStep[] = [
   },
   {
     title: "Choosing a winner",
-    text: "Robots that are done race to claim the winner key. One succeeds and writes the secret to a file exactly once, even if it is killed while writing. Select a robot and kill it to see.",
+    text: "Robots that are done race to claim the winner key. One succeeds and writes the secret to a file exactly once, even if it is killed while writing. Select a robot and kill it to see what happens.",
     settings: { robots: 10, words: 20, quietMs: 300, seed: "6" },
   },
 ];

@@ -113,12 +113,14 @@ class Playground {
     find("#step-back", HTMLButtonElement).disabled = lesson <= 1;
   }
 
-  /** Returns the active fault of this kind, which the next click will end. */
+  /**
+   * Returns the active fault of the given kind, if any. Clicking that fault's button again ends it.
+   */
   #current(kind: ManualFault["kind"]): ManualFault | undefined {
     return activeFault(this.#settings, kind, this.#robot, this.#nowMs);
   }
 
-  /** The target of the kill button. */
+  /** Index of the robot that the kill button applies to. */
   get #robot(): number {
     return this.#player.selected ?? 0;
   }

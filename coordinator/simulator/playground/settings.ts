@@ -29,7 +29,10 @@ export const STRATEGY_LABELS: Readonly<Record<Strategy, string>> = {
   auto: "automatic",
 };
 
-/** Strategies shown side by side. The rest either delegate to these or use similar bandwidth. */
+/**
+ * Strategies shown in the side-by-side comparison. The other strategies either delegate to these or
+ * use a similar amount of bandwidth.
+ */
 const COMPARED: readonly Strategy[] = ["known", "full_state", "merkle", "riblt"];
 
 /** Settings that differ between runs shown side by side. */
@@ -64,7 +67,10 @@ export interface Settings {
   readonly duplicate: number;
   /** Extra latency per message: between `delayMs` and twice that. */
   readonly delayMs: number;
-  /** Time without new words after which a complete robot reports done. */
+  /**
+   * Time that a robot with the whole secret waits after its last new word before reporting that it
+   * is done.
+   */
   readonly quietMs: number;
   /** Current lesson step, starting at 1; 0 outside the lesson. */
   readonly lesson: number;
@@ -100,10 +106,13 @@ export const LIMITS = {
 
 type Numbers = keyof typeof LIMITS;
 
-/** Duration of a partition or kill that the user does not end. */
+/** Duration of a partition or robot outage if the user does not end it manually. */
 const FAULT_MS_DEFAULT = 2000;
 
-/** A crash fires at a random time within its window, so use the shortest window possible. */
+/**
+ * A crash rule fires at a random time within its time window, so use the shortest possible window
+ * to crash the robot at the moment of the click.
+ */
 const CRASH_WINDOW_MS = 1;
 
 const FAULTS_MAX = 50;
@@ -116,7 +125,7 @@ export function variantsOf({ exchange, finding }: Settings): readonly Variant[] 
     return EXCHANGES.map((each) => ({ name: each, exchange: each, finding }));
   }
   const strategies = finding === "all" ? COMPARED : [finding];
-  // Reconciliation strategies are always bidirectional.
+  // Reconciliation strategies always sync in both directions, so they imply push-pull.
   const one = finding === "known" && exchange !== "all" ? exchange : "push-pull";
   return strategies.map((each) => ({ name: STRATEGY_LABELS[each], exchange: one, finding: each }));
 }

@@ -16,7 +16,7 @@ export interface SimulatedRun {
   readonly outcome: SimulationOutcome;
 }
 
-/** The subset of the worker's global scope used here. */
+/** Simulates the scenarios sent by the page and posts the recordings back. */
 self.addEventListener("message", ({ data: scenarios }: MessageEvent<readonly Scenario[]>) => {
   self.postMessage(
     scenarios.map((scenario) => recordRun(scenario, scenarios.length > 1)),

@@ -4,39 +4,47 @@
  * @module
  */
 
-/** Event kinds. Parentheses give each event's subject and detail fields. */
+/** Event kinds. An event's arguments are stored in its `subject` and `detail` fields. */
 export const EVENT = {
-  /** A gossip tick is due (robot, generation). */
+  /** A gossip tick is due. Arguments: robot index, generation. */
   tick: 1,
-  /** A tick delayed by a fault is due (robot, generation). */
+  /** A gossip tick that was delayed by a fault is due. Arguments: robot index, generation. */
   lateTick: 2,
-  /** A message reaches its receiver's inbox (slot). */
+  /**
+   * A message reaches its receiver's inbox. Argument: the message's index in the in-flight pool.
+   */
   arrive: 3,
-  /** A robot handles the next message in its inbox (robot, generation). */
+  /** A robot handles the next message in its inbox. Arguments: robot index, generation. */
   serve: 4,
-  /** A robot starts or restarts (robot, previous generation). */
+  /** A robot starts or restarts. Arguments: robot index, previous generation. */
   begin: 5,
-  /** A scheduled process or store fault is injected (fault index). */
+  /** A scheduled process fault or store fault is injected. Argument: fault index. */
   fault: 6,
-  /** A paused robot resumes (robot, generation). */
+  /** A paused robot resumes. Arguments: robot index, generation. */
   resume: 7,
-  /** A robot in a crash loop crashes again (robot, generation). */
+  /** A robot in a crash loop crashes again. Arguments: robot index, generation. */
   die: 8,
-  /** All faults end. */
+  /** The fault phase ends, and all faults are lifted. */
   heal: 9,
   /** The convergence deadline expires. */
   end: 10,
-  /** A robot takes the next step in publishing its result (robot, generation). */
+  /** A robot takes the next step in publishing its result. Arguments: robot index, generation. */
   publish: 11,
-  /** A claim reaches the store (robot, generation). */
+  /** A request to claim the winner key reaches the store. Arguments: robot index, generation. */
   claim: 12,
-  /** The reply to a claim reaches its robot (robot, generation). */
+  /**
+   * A robot receives the reply to its request for the winner key. Arguments: robot index,
+   * generation.
+   */
   claimReply: 13,
-  /** A write of the output file completes (robot, generation). */
+  /** A robot finishes writing the output file. Arguments: robot index, generation. */
   written: 14,
-  /** A claimant notices that the store has lost its data, and repeats its claim (robot, generation). */
+  /**
+   * A robot notices that the store has lost the winner key and claims it again. Arguments: robot
+   * index, generation.
+   */
   reassert: 15,
-  /** A node's timer fires (timer ID). */
+  /** A node's timer fires. Argument: timer ID. */
   timer: 16,
 } as const;
 

@@ -1,7 +1,7 @@
 /**
- * Guards against nondeterminism. In virtual time, programs must get time, randomness and timers
- * from their node. Inside a run, the platform's equivalents throw an error that names the
- * replacement; elsewhere in the process they work normally.
+ * Guards against nondeterminism. A simulated program must get time, randomness and timers from its
+ * node. During a simulated run, built-ins such as `Date.now` and `Math.random` throw an error that
+ * suggests a replacement. Code outside the run can use them normally.
  *
  * @module
  */
@@ -42,7 +42,10 @@ const RUNS = new AsyncLocalStorage<Run>();
 /** Proxies already installed, so that no function is wrapped twice. */
 const GUARDS = new WeakSet<object>();
 
-/** Runs `work` with the platform's clocks, randomness and timers forbidden until it settles. */
+/**
+ * Runs async `work`, making built-in clocks, random number generators and timers throw inside it
+ * until its promise settles.
+ */
 export async function runDeterministicallyAsync<T>(work: () => Promise<T>): Promise<T> {
   guardPlatform();
   const run = { isOver: false };
@@ -54,7 +57,8 @@ export async function runDeterministicallyAsync<T>(work: () => Promise<T>): Prom
 }
 
 /**
- * Runs synchronous `work` with the platform's clocks, randomness and timers forbidden.
+ * Runs synchronous `work`, making built-in clocks, random number generators and timers throw inside
+ * it.
  *
  * @param instead Replacement to suggest in error messages.
  */
@@ -68,7 +72,10 @@ export function runDeterministically<T>(instead: string, work: () => T): T {
   }
 }
 
-/** Runs `work` with the guards lifted, for example to report progress from inside a run. */
+/**
+ * Runs `work` with access to the real clock, randomness and timers, for example to report progress
+ * from inside a simulated run.
+ */
 export function allowNondeterminism(work: () => void): void {
   RUNS.exit(work);
 }
@@ -82,8 +89,8 @@ export function currentRun(): object | undefined {
 }
 
 /**
- * Installs the guards permanently. Restoring the originals could undo patches applied later by
- * other code.
+ * Wraps the nondeterministic built-ins in guard proxies. The proxies are never removed, because
+ * restoring the originals could undo patches applied later by other code.
  */
 function guardPlatform(): void {
   for (const owner of [globalThis, timers, timersPromises]) {

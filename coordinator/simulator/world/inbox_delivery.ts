@@ -25,7 +25,7 @@ export interface InboxDeliveryOptions {
   >;
   /** Returns whether a robot is up and not paused. */
   readonly isActive: (robot: number) => boolean;
-  /** Delivers the message in a slot and frees the slot. */
+  /** Delivers the in-flight message stored at index `slot` and frees its storage. */
   readonly receive: (slot: number) => void;
 }
 

@@ -18,9 +18,10 @@ import { type TimingWheel, WHEEL_US_MAX } from "./timing_wheel.ts";
 import type { SimulationObserver } from "./observer.ts";
 
 /**
- * Sequence numbers reserved per generation, so that a restarted robot gets different random values.
+ * Size of the sequence number range reserved for each start of a robot. Random faults are derived
+ * from these numbers, so separate ranges keep them from repeating after a restart.
  */
-const GENERATION_MESSAGES = 1 << 22;
+const MESSAGES_PER_GENERATION = 1 << 22;
 
 /** Context for the fault injector, reused across messages to avoid allocation. */
 type MutableContext = { -readonly [K in keyof MessageContext]: MessageContext[K] };
@@ -75,7 +76,7 @@ export class Medium<Summary, Update> {
     return this.#messages;
   }
 
-  /** Number of sent messages that carried words. */
+  /** Number of sent messages that contained words of the secret. */
   get payloads(): number {
     return this.#payloads;
   }
@@ -160,7 +161,7 @@ export class Medium<Summary, Update> {
       travelUs += Math.floor(this.#latencies.next() * this.#jitterUs);
     }
     const atUs = nowUs + travelUs + Math.round(delayMs * 1000);
-    // The message would arrive after the simulation ends.
+    // Discard a message that would arrive after the simulation ends.
     if (atUs > WHEEL_US_MAX) return;
     const bytes = corrupted ?? (wire ? encodeMessage(message, this.#options.codec) : undefined);
     const slot = this.inFlight.put(from, receiver, message, bytes);
@@ -168,7 +169,7 @@ export class Medium<Summary, Update> {
   }
 }
 
-/** Returns a message number that is unique across the sender's generations. */
+/** Returns a sequence number for the message that stays unique across restarts of the sender. */
 function sequence({ generation, seq }: Message<unknown, unknown>): number {
-  return (seq + Math.imul(generation - 1, GENERATION_MESSAGES)) | 0;
+  return (seq + Math.imul(generation - 1, MESSAGES_PER_GENERATION)) | 0;
 }

@@ -37,7 +37,7 @@ export class NodeTimers {
   set(robot: number, atUs: number, action: NodeTimer["action"]): Cancel {
     const { population, wheel } = this.#options;
     const id = (this.#lastId += 1);
-    // The timer would fire after the simulation ends.
+    // Ignore a timer that would fire after the simulation ends.
     if (!(atUs <= WHEEL_US_MAX)) return () => {};
     this.#timers.set(id, { robot, generation: population.generations[robot]!, action });
     wheel.schedule(atUs, EVENT.timer, id, 0);

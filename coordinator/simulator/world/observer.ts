@@ -65,7 +65,8 @@ export class SimulationObserver<Summary = SecretSummary, Update = SecretUpdate, 
     this.#population = population;
     this.#checkerSet = checkerSet;
     this.#recorder = recorder;
-    // Allocate views only when needed, since unobserved runs may have millions of robots.
+    // Allocate the per-robot views only if a checker or recorder will read them, because other runs
+    // may have millions of robots.
     const viewCount = checkerSet !== undefined || recorder !== undefined ? population.size : 0;
     const clockMs = (robot: number): number => faults.clockMs(robot, this.#nowUs);
     this.#views = Array.from({ length: viewCount }, (_, robot) =>

@@ -19,7 +19,8 @@ export interface SimulationOutcome {
   /** Duration of the run in virtual milliseconds. */
   readonly virtualMs: number;
   /**
-   * Gossip periods from the end of faults to convergence; `undefined` if the run did not converge.
+   * Time that the nodes took to converge after faults ended, in gossip periods, or `undefined` if
+   * they did not converge.
    */
   readonly rounds: number | undefined;
   /** Number of messages sent, including dropped ones. */
@@ -28,16 +29,19 @@ export interface SimulationOutcome {
   readonly payloads: number;
   /** Total bytes sent. Present only if every message was encoded. */
   readonly bytes?: number;
-  /** Number of process starts, including each node's first. */
+  /** Total number of node starts, counting both initial starts and restarts. */
   readonly generations: number;
   /** Number of times each fault rule fired, by rule index. */
   readonly fired: readonly number[];
   /**
-   * Number of "done" reports made while another robot was missing a word. Always 0 for custom
-   * systems.
+   * Number of times a robot reported "done" while another robot was still missing a word. Always 0
+   * for custom systems.
    */
   readonly earlyDone: number;
-  /** Number of "done" reports across all generations. Always 0 for custom systems. */
+  /**
+   * Total number of times a robot reported "done", including repeated reports after restarts.
+   * Always 0 for custom systems.
+   */
   readonly done: number;
   /** Violations in chronological order; empty if the run passed. */
   readonly violations: readonly Violation[];

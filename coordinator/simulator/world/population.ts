@@ -19,7 +19,10 @@ export interface WorldEffects<Summary, Update> extends Effects<Summary, Update> 
   after(delayMs: number, action: (nowMs: number) => void): Cancel;
 }
 
-/** One generation of a node. The gossip engine's `Robot` implements this interface. */
+/**
+ * A running node, from one start until the next crash. The gossip engine's `Robot` implements this
+ * interface.
+ */
 export interface Actor<Summary, Update> {
   /** Called when the node starts. */
   start?(nowMs: number, effects: WorldEffects<Summary, Update>): void;
@@ -40,11 +43,11 @@ export interface Population<Summary, Update, View> {
   readonly size: number;
   readonly ids: readonly RobotId[];
   /**
-   * Hash of each node ID, used to key random values so that they stay stable when other nodes are
-   * removed.
+   * Hash of each node's ID. A node's random values are derived from this hash, so they do not
+   * change when other nodes are removed.
    */
   readonly keys: Int32Array;
-  /** Latest generation of each node. */
+  /** Number of times each node has started. */
   readonly generations: Int32Array;
   /** Returns the node, or `undefined` while it is down. */
   robot(index: number): Actor<Summary, Update> | undefined;
@@ -54,7 +57,7 @@ export interface Population<Summary, Update, View> {
   prefetchEngine(index: number): number;
   prefetchReplica(index: number): number;
   uptimeMs(index: number, nowUs: number): number;
-  /** Starts the next generation of a node. */
+  /** Starts or restarts a node and increments its generation. */
   begin(index: number, nowUs: number, clockMs: number): void;
   end(index: number): void;
   /** Returns whether a fault may wipe the node's persistent state. */
@@ -63,11 +66,17 @@ export interface Population<Summary, Update, View> {
   /** Called when all faults have ended. */
   heal?(): void;
   view(index: number, clockMs: () => number): View;
-  /** Returns the indexes of a node's words, for traces. Omitted by systems without words. */
+  /**
+   * Returns the indexes of the words that a node knows, for display in traces. Only the `secret`
+   * system implements this method.
+   */
   knows?(index: number): number[];
-  /** Returns whether a message carries words. @default true if the message has an update */
+  /**
+   * Returns whether a message contains words of the secret. If this method is omitted, every
+   * message with an `update` field counts.
+   */
   carriesWords?(message: Message<Summary, Update>): boolean;
-  /** The content of a message, for traces. */
+  /** Returns the content of a message, for display in traces. */
   contentOf(message: Message<Summary, Update>): MessageContent;
 }
 

@@ -35,7 +35,7 @@ export class SimulatedProcesses {
   readonly #options: SimulatedProcessesOptions;
   readonly #states: Uint8Array;
   readonly #policies = new Map<number, RestartPolicy>();
-  /** Downtime for each robot with a pending crash-loop crash. */
+  /** For each robot in a crash loop, how long it will stay down after its next crash. */
   readonly #downMs = new Map<number, number>();
   #activeCount = 0;
   #startCount = 0;

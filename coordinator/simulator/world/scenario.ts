@@ -8,7 +8,7 @@ import type { Exchange } from "../../../robots/engine/robot.ts";
 import { STRATEGY_NAMES, type StrategyName } from "../../../robots/reconcile/strategy.ts";
 import type { FaultPlan } from "../../../robots/faults/plan.ts";
 
-/** A tick that the shrinker removed from a scenario. */
+/** A gossip tick that is skipped because it is not needed to reproduce a failure. */
 export interface SkippedTick {
   /** Zero-based robot index. */
   readonly robot: number;
@@ -17,8 +17,8 @@ export interface SkippedTick {
 }
 
 /**
- * Strategies that can reconcile words. `delta` is excluded because it needs sequence-numbered
- * updates.
+ * Reconciliation strategies that can synchronize the words of the secret. `delta` is excluded
+ * because it needs updates with sequence numbers.
  */
 export const WORD_STRATEGIES: readonly StrategyName[] = STRATEGY_NAMES.filter(
   (name) => name !== "delta",
@@ -28,30 +28,39 @@ export const WORD_STRATEGIES: readonly StrategyName[] = STRATEGY_NAMES.filter(
  * The complete input of a simulated run. Spread {@linkcode DEFAULT_SCENARIO} to get the defaults.
  */
 export interface Scenario {
-  /** `secret`, or the name or module path of another system. @default "secret" */
+  /**
+   * System to simulate: the name of a built-in system or the path of a module.
+   *
+   * @default "secret"
+   */
   readonly system: string;
   /**
-   * Seed for all randomness: shares, tick phases, peer selection, latencies and faults.
+   * Seed for all random choices: initial word assignment, tick offsets, peer selection, latencies
+   * and faults.
    *
    * @default "1"
    */
   readonly seed: string;
   /** Number of nodes, named r1, r2 and so on. @default 10 */
   readonly robots: number;
-  /** Number of words in the secret (secret only). @default 64 */
+  /** Number of words in the secret. Applies only to the `secret` system. @default 64 */
   readonly words: number;
-  /** Number of robots that start with each word (secret only). @default 2 */
+  /** Number of robots that start with each word. Applies only to the `secret` system. @default 2 */
   readonly copies: number;
-  /** Gossip exchange mode (secret only). @default "push-pull" */
+  /** Gossip exchange mode. Applies only to the `secret` system. @default "push-pull" */
   readonly exchange: Exchange;
-  /** Reconciliation strategy (secret only). By default, robots exchange bitsets of known words. */
+  /**
+   * Reconciliation strategy. If omitted, robots exchange bitsets of the words they know. Applies
+   * only to the `secret` system.
+   */
   readonly strategy?: StrategyName;
-  /** Number of peers contacted per tick (secret only). @default 1 */
+  /** Number of peers contacted per tick. Applies only to the `secret` system. @default 1 */
   readonly fanout: number;
   /** Interval between a node's ticks, in milliseconds. @default 100 */
   readonly gossipMs: number;
   /**
-   * Milliseconds without new words before a complete robot reports done (secret only).
+   * Time in milliseconds that a robot with the whole secret waits after its last new word before
+   * reporting that it is done. Applies only to the `secret` system.
    *
    * @default 300
    */
@@ -76,7 +85,7 @@ export interface Scenario {
   readonly faultsMs: number;
   /** Convergence deadline, in gossip periods after {@linkcode faultsMs}. @default 80 */
   readonly convergenceRoundsMax: number;
-  /** Ticks to skip. Set by the shrinker. @default [] */
+  /** Gossip ticks to skip. Filled in when a failing scenario is shrunk. @default [] */
   readonly skippedTicks?: readonly SkippedTick[];
 }
 
@@ -101,9 +110,10 @@ export const DEFAULT_SCENARIO: Scenario = {
 };
 
 /**
- * Returns the convergence deadline in gossip periods after faults end. Push-pull needs about
- * log2(n) rounds, the slowest of a million pull-only runs needs three times that, and the quiet
- * period adds more.
+ * Returns the number of gossip periods within which robots must converge after faults end.
+ * Push-pull needs about log2(n) rounds, and the slowest of a million pull-only runs needs three
+ * times as many. The deadline also leaves time for the quiet period before robots report that they
+ * are done.
  */
 export function convergenceRounds(robots: number): number {
   return 40 + 10 * Math.ceil(Math.log2(Math.max(robots, 2)));

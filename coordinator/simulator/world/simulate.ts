@@ -1,5 +1,5 @@
 /**
- * Runs a scenario of the secret simulation.
+ * Runs a scenario of the built-in `secret` system, in which robots gossip the words of a secret.
  *
  * @module
  */
@@ -28,22 +28,27 @@ import { WorldFaults } from "./world_faults.ts";
 export interface SimulateOptions {
   /** Called with every step. Makes the run about ten times slower. */
   readonly recorder?: Recorder;
-  /** Whether to run the invariant checkers (secret only). @default true */
+  /** Whether to run the invariant checkers. Applies only to the `secret` system. @default true */
   readonly checked?: boolean;
-  /** Encode every message, not just those corrupted by a fault (secret only). @default false */
+  /**
+   * Whether to serialize every message, not just those corrupted by a fault. Applies only to the
+   * `secret` system.
+   *
+   * @default false
+   */
   readonly wire?: boolean;
   /**
-   * Stop as soon as every robot knows every word, even during faults (secret only). No winner is
-   * chosen, and rounds are counted from the start.
+   * Whether to stop as soon as every robot knows every word, even if faults are still active. No
+   * winner is chosen, and rounds are counted from the start. Applies only to the `secret` system.
    *
    * @default false
    */
   readonly untilConverged?: boolean;
   /**
-   * Reuse one object for all robots to save memory (secret only). Incompatible with checkers and
-   * recorders.
+   * Whether to reuse one object for all robots to save memory. Incompatible with checkers and
+   * recorders. Applies only to the `secret` system.
    *
-   * @default true for unobserved runs of 1,000 or more robots
+   * @default true for runs with 1,000 or more robots and no checkers or recorder
    */
   readonly sharedState?: boolean;
   /**

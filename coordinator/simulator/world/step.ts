@@ -23,13 +23,13 @@ export type SimulationStep = { readonly atMs: number } & (
   | ({ readonly kind: "sent" } & MessageStep)
   /** A message was dropped by the fault rule at index `rule`. */
   | ({ readonly kind: "lost"; readonly rule: number } & MessageStep)
-  /** A rule simulated a full inbox. */
+  /** A message was rejected by a fault rule that simulates a full inbox. */
   | ({ readonly kind: "rejected"; readonly rule: number } & MessageStep)
   /** A message from `robot` was dropped because the inbox of `peer` was full. */
   | ({ readonly kind: "overflowed" } & MessageRoute)
-  /** A rule delayed, duplicated or corrupted a message. */
+  /** A fault rule delayed, duplicated or corrupted a message. */
   | ({ readonly kind: "altered"; readonly rule: number; readonly count: number } & MessageStep)
-  /** `robot` received a message from `peer`. Any reply is a later step. */
+  /** `robot` received a message from `peer`. A reply, if any, is recorded as a separate step. */
   | ({ readonly kind: "received" } & MessageStep)
   | ({ readonly kind: "learned"; readonly robot: number } & KnownWords)
   /** `robot` could not decode a message from `peer`. */
@@ -65,7 +65,7 @@ export interface MessageRoute {
 
 /** Indexes of the words that a robot knows after the step, in ascending order. */
 export interface KnownWords {
-  /** Absent for systems without words. */
+  /** Present only when simulating the `secret` system. */
   readonly knows?: readonly number[];
 }
 

@@ -30,18 +30,24 @@ const RULES_MAX = 8;
 const PHASE_PERIODS_MIN = 5;
 const PHASE_PERIODS_MAX = 15;
 
-/** Push-pull is the default mode, so it has twice the weight. */
+/**
+ * Exchange modes to pick from. Push-pull is the default, so it is listed twice to be picked more
+ * often.
+ */
 const EXCHANGES: readonly Exchange[] = ["push-pull", "push-pull", "pull", "push"];
 
 /**
- * Returns whether a fault kind targets the store, a claim or a share, which only the secret
- * simulation has.
+ * Returns whether a fault kind applies only to the `secret` system, because it targets the store,
+ * the publishing of the result or a robot's initial words.
  */
 function isSecretOnly(kind: RuleKind): boolean {
   return affectsPublishing(kind) || kind === "crash-amnesia";
 }
 
-/** Returns whether a fault kind has an effect only if a robot finishes during the fault phase. */
+/**
+ * Returns whether a fault kind targets the publishing of the result. Such faults have no effect
+ * unless a robot finishes during the fault phase.
+ */
 function affectsPublishing(kind: RuleKind): boolean {
   return kind === "crash-at-claim" || kind === "crash-at-write" || familyOf(kind) === "store";
 }
@@ -79,7 +85,10 @@ export function swarmScenario(
   return scenario;
 }
 
-/** The randomized settings. Fixing the latency also fixes the jitter. */
+/**
+ * The settings that are randomized for each seed. If the caller pins the latency, the jitter is
+ * pinned too.
+ */
 type SwarmSettings = { -readonly [K in Adjustable | "latencyJitterMs"]: Scenario[K] };
 
 function drawSettings(
@@ -108,7 +117,7 @@ function drawSettings(
   };
 }
 
-/** Restores a fixed setting from `base`. */
+/** Replaces a randomized setting with its value from `base`. */
 function restoreSetting(drawn: SwarmSettings, base: Scenario, name: Adjustable): void {
   Object.assign(drawn, { [name]: base[name] });
   if (name === "latencyMs") drawn.latencyJitterMs = base.latencyJitterMs;
@@ -124,9 +133,9 @@ function maybeAddWindow(rule: Rule, random: SwarmRandom): Rule {
 }
 
 /**
- * Returns the convergence deadline in gossip periods after faults end: the base deadline, plus two
- * quiet periods (a backward clock jump restarts the first), plus delays left over from the fault
- * phase.
+ * Returns the number of gossip periods within which robots must converge after faults end. The base
+ * deadline is extended by two quiet periods, because a backward clock jump can restart the quiet
+ * period, and by any delays left over from the fault phase.
  */
 export function roundsAllowed(scenario: Omit<Scenario, "convergenceRoundsMax">): number {
   const { robots, gossipMs, quietMs, faultsMs, latencyMs, latencyJitterMs } = scenario;

@@ -18,7 +18,7 @@ type Generators = {
   ) => Omit<RuleOf<K>, "kind" | "afterMs" | "untilMs">;
 };
 
-/** Size thresholds that span typical messages, from summaries to updates. */
+/** Size thresholds in bytes, chosen to cover the range of typical message sizes. */
 const MESSAGE_BYTES = [24, 40, 64, 100, 200, 400];
 
 /** Maximum robots listed in a partition group, to keep plans readable in large clusters. */
@@ -27,7 +27,10 @@ const GROUP_MAX = 50;
 /** Typical clock error from a wrong time zone or daylight saving setting. */
 const HOUR_MS = 3_600_000;
 
-/** Generators for the kind-specific fields. {@linkcode drawRule} adds the targets. */
+/**
+ * Generators for the fields that are specific to each fault kind. {@linkcode drawRule} adds the
+ * fields that select the affected robots or messages.
+ */
 const GENERATORS: Generators = {
   loss: rate,
   "burst-loss": (random) => ({
@@ -123,7 +126,10 @@ function drawTargets(kind: RuleKind, random: SwarmRandom): object {
   return family === "partition" || kind === "store-amnesia" ? {} : targetRobots(random);
 }
 
-/** Usually matches all messages; sometimes filters by sender, receiver or content. */
+/**
+ * Generates the message filter of a rule. Most filters match all messages; the rest select by
+ * sender, receiver or content.
+ */
 function scope(random: SwarmRandom): Scope {
   if (random.chance(0.8)) return {};
   return {
@@ -133,7 +139,7 @@ function scope(random: SwarmRandom): Scope {
   };
 }
 
-/** Usually targets all robots; sometimes only a few. */
+/** Picks the robots that a rule affects: usually all robots, sometimes only a few. */
 function targetRobots(random: SwarmRandom): { robots?: string[] } {
   return random.chance(0.2) ? { robots: random.robotNames(4) } : {};
 }

@@ -7,7 +7,10 @@
  */
 import { InvalidValueError } from "../../../robots/errors.ts";
 
-/** Slots per level. The near level has one slot per microsecond of the current 65.5 ms window. */
+/**
+ * Number of slots in each of the wheel's two levels. The fine-grained (near) level has one slot per
+ * microsecond, and so covers a 65.5 ms window.
+ */
 const SLOTS = 1 << 16;
 const SLOT_MASK = SLOTS - 1;
 
@@ -22,7 +25,7 @@ const FIELDS = 4;
 const NEXT = 0;
 const AT_US = 1;
 const SUBJECT = 2;
-/** Packs the event's detail (high bits) and kind (low bits). */
+/** Offset of the field that packs the event's `detail` (high bits) and `kind` (low bits). */
 const DETAIL = 3;
 
 const KIND_BITS = 5;
@@ -109,7 +112,10 @@ export class EventBatch {
 
 /** A time-ordered event queue. Each event is three caller-defined integers. */
 export class TimingWheel {
-  /** The near level holds the current window; the far level has one slot per later window. */
+  /**
+   * `#near` holds the events of the current 65.5 ms window. `#far` has one slot for each later
+   * window.
+   */
   readonly #near = new Level();
   readonly #far = new Level();
   #nowUs = 0;
@@ -161,8 +167,8 @@ export class TimingWheel {
     while (this.#pending > 0 && batch.size < BATCH_MAX) {
       let slot = this.#near.firstUsed(slotOf(this.#nowUs));
       if (slot < 0) {
-        // Do not advance to the next window yet: this batch's handlers may still schedule into the
-        // current one.
+        // Do not advance to the next time window yet, because the handlers of this batch may still
+        // schedule events in the current window.
         if (batch.size > 0) return;
         this.#openNextWindow();
         slot = this.#near.firstUsed(0);
@@ -186,8 +192,9 @@ export class TimingWheel {
   }
 
   /**
-   * Moves the next non-empty window into the near level. Insertion order is preserved, because
-   * these events precede any scheduled directly into that level.
+   * Moves the events of the next non-empty time window from `#far` to `#near`. This preserves
+   * insertion order, because they were scheduled before any event that will be added to `#near`
+   * directly.
    */
   #openNextWindow(): void {
     const window = this.#far.firstUsed(windowOf(this.#nowUs) + 1);

@@ -24,11 +24,17 @@ import type { SkippedTick } from "./scenario.ts";
 import { EventBatch } from "./timing_wheel.ts";
 import type { RuleFault } from "./world_faults.ts";
 
-/** Cluster size at which tick phases are spread evenly and unobserved runs use shared state. */
+/**
+ * Minimum size of a large cluster. In large clusters, ticks are spread evenly over the gossip
+ * period, and robots share one state object unless checkers or a recorder are attached.
+ */
 export const LARGE_CLUSTER_ROBOTS = 1000;
 
-/** Random key for a robot's tick phase, distinct from the keys used for peer selection. */
-const PHASE = -1;
+/**
+ * Key used to derive a robot's random tick offset. It differs from all keys used for peer
+ * selection.
+ */
+const TICK_PHASE_KEY = -1;
 
 export class World<Summary, Update, View> implements WorldEffects<Summary, Update> {
   readonly draft: Draft<Summary, Update> = emptyDraft();
@@ -124,8 +130,8 @@ export class World<Summary, Update, View> implements WorldEffects<Summary, Updat
   }
 
   /**
-   * Gossip periods from the end of faults (or from the start, with `untilConverged`) to
-   * convergence.
+   * Time that the nodes took to converge, in gossip periods. Measured from the end of the fault
+   * phase, or from the start of the run if `untilConverged` is set.
    */
   get rounds(): number | undefined {
     if (this.#convergedUs === undefined) return undefined;
@@ -186,7 +192,7 @@ export class World<Summary, Update, View> implements WorldEffects<Summary, Updat
       this.#checkCompletion();
       return;
     }
-    // Defer publishing, because the robot is in the middle of a tick.
+    // Publish the result in a separate event, because the robot is still in the middle of a tick.
     const generation = this.#options.population.generations[robot]!;
     this.#options.wheel.schedule(this.#nowUs + LOOKAHEAD_US, EVENT.publish, robot, generation);
   }
@@ -248,7 +254,8 @@ export class World<Summary, Update, View> implements WorldEffects<Summary, Updat
   }
 
   /**
-   * Returns whether a robot is active and still in the generation for which an event was scheduled.
+   * Returns whether a robot is running and has not restarted since the event was scheduled in
+   * `generation`.
    */
   #isCurrent(robot: number, generation: number): boolean {
     return (
@@ -256,7 +263,10 @@ export class World<Summary, Update, View> implements WorldEffects<Summary, Updat
     );
   }
 
-  /** Runs a robot's next publishing step, or postpones the step if the robot is paused. */
+  /**
+   * Runs a robot's next step in publishing its result, or postpones the step if the robot is
+   * paused.
+   */
   #publish(kind: number, robot: number, generation: number): void {
     const { wheel, population } = this.#options;
     if (population.generations[robot] !== generation || !this.processes.isAlive(robot)) return;
@@ -339,7 +349,7 @@ export class World<Summary, Update, View> implements WorldEffects<Summary, Updat
 
   #onStart(robot: number): void {
     const { population, wheel, scenario } = this.#options;
-    this.#peers.select(population.keys[robot]!, population.generations[robot], PHASE);
+    this.#peers.select(population.keys[robot]!, population.generations[robot], TICK_PHASE_KEY);
     // In large clusters, spread ticks evenly over the period as real hosts do. Robots adjacent in
     // memory then tick consecutively.
     const spread =

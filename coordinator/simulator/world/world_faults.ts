@@ -11,7 +11,7 @@ import { TickFaults } from "../../../robots/faults/tick_faults.ts";
 import { FaultInjector } from "../../../robots/faults/fault_injector.ts";
 import type { Scenario } from "./scenario.ts";
 
-/** A fault event and its rule. */
+/** A fault event and the index of the rule that caused it. */
 export interface RuleFault extends ProcessFault {
   readonly rule: number;
   readonly kind: string;

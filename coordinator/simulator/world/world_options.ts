@@ -11,7 +11,10 @@ import type { Scenario } from "./scenario.ts";
 import type { TimingWheel } from "./timing_wheel.ts";
 import type { WorldFaults } from "./world_faults.ts";
 
-/** The result-publishing phase, which a robot enters once it is done. */
+/**
+ * The final phase of a run, in which robots that are done compete for the winner key and the winner
+ * writes the output file.
+ */
 export interface Publishing {
   /** Whether the result was published. */
   readonly announced: boolean;

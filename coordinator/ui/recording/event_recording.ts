@@ -1,5 +1,5 @@
 /**
- * Converts robot events into the block format of the web player.
+ * Converts robot events into the blocks of data that the web page uses to replay a run.
  *
  * @module
  */
@@ -104,7 +104,7 @@ export class EventRecording {
       this.#bufferMessages(event, kind as MessageKind);
       return;
     }
-    // Membership events describe the peer, not the reporting node.
+    // A membership event describes the state of a peer, not of the node that reported the event.
     const robot = (MEMBERSHIP_EVENTS.includes(kind) && event.peers?.[0]) || event.robot;
     const condition = CONDITIONS[kind];
     if (condition === undefined && !total) return;
@@ -204,7 +204,7 @@ export class EventRecording {
 
 const MEMBERSHIP_EVENTS: readonly string[] = ["joined", "left", "failed", "returned"];
 
-/** Robot condition implied by each event kind. */
+/** Maps each event kind to the state that the robot is in after the event. */
 const CONDITIONS: Partial<Record<HearsayEvent["kind"], Condition>> = {
   started: "up",
   quiescent: "done",

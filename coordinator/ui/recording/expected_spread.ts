@@ -17,7 +17,10 @@ export interface Expectation {
   readonly probabilities: TransferProbabilities;
 }
 
-/** Integration steps per gossip period. More steps make no visible difference. */
+/**
+ * Number of numerical integration steps per gossip period. More steps would not visibly change the
+ * curve.
+ */
 const STEPS = 20;
 
 /** Messages per exchange: summary and update for a pull; summary, request and update for a push. */
@@ -29,10 +32,10 @@ const PUSH_MESSAGES = 3;
  * periods.
  *
  * An uninformed robot learns the word by contacting an informed peer (pull) or being contacted by
- * one (push); each happens `fanout` times per period. A pull sees state that is one message latency
- * old and a push three, which gives a delayed logistic curve. With many words, pure push is
- * slightly faster than predicted, because an exchange triggered by one word also transfers the
- * others.
+ * one (push); each happens `fanout` times per period. A pull acts on state that is one message
+ * latency old, and a push on state that is three latencies old. The result is a delayed logistic
+ * curve. With many words, pure push is slightly faster than predicted, because an exchange
+ * triggered by one word also transfers the others.
  *
  * @param periods Number of gossip periods to model.
  *
@@ -72,7 +75,10 @@ export function expectedPeriods(expectation: Expectation): number {
   return all < 0 ? EXPECTED_PERIODS_MAX : Math.ceil(all * EXPECTED_STEP);
 }
 
-/** Expected number of uninformed robots below which the spread counts as complete. */
+/**
+ * A word is considered to have reached all robots once the expected number of robots without it
+ * falls below this value.
+ */
 const MISSING_MAX = 0.1;
 
 /** Maximum number of periods to model. Only extreme loss rates, such as 90%, need more. */

@@ -14,7 +14,7 @@ import type { HearsayEvent } from "../../../robots/runtime/events.ts";
 export interface PartitionInterval {
   readonly rule: Rule;
   readonly fromMs: number;
-  /** `Infinity` if the partition has no scheduled end. */
+  /** Time at which the partition heals, or `Infinity` if it has no scheduled end. */
   readonly toMs: number;
 }
 
@@ -24,7 +24,10 @@ export class PlanHistory {
   #last: FaultPlan = { rules: [] };
   #hasChanged = false;
   #partitions: readonly PartitionInterval[] = [];
-  /** Descriptions of all partition rules seen so far, which events use as drop reasons. */
+  /**
+   * Descriptions of all partition rules seen so far. Events quote these descriptions as the reason
+   * that a message was dropped.
+   */
   readonly #reasons = new Set<string>();
 
   /** @param startedAtMs Start of the run, on the same clock as the event timestamps. */

@@ -38,7 +38,10 @@ export interface RunParameters {
 
 const SECRET_SYSTEM = "secret";
 
-/** Real runs have no configured latency, so their expected curve assumes 1 to 10 ms. */
+/**
+ * Latency assumed when predicting the progress of a real run (1 to 10 ms), because real runs have
+ * no latency setting.
+ */
 const ASSUMED_LATENCY = { latencyMs: 1, latencyJitterMs: 9 };
 
 /** Builds the metadata of a real (not simulated) run. */
@@ -79,7 +82,8 @@ export function factsOf(parameters: RunParameters, endMs: number, gossipStartMs 
       gossip: {
         words,
         payload: PAYLOAD,
-        // The model covers only the default summary exchange, not reconciliation strategies.
+        // Omit the prediction if a reconciliation strategy is set, because only the default gossip
+        // protocol is modeled.
         ...(strategy === undefined && {
           expected: {
             fromS: gossipStartMs / 1000,
@@ -103,7 +107,10 @@ function partitionFacts({ rule, fromMs, toMs }: PartitionInterval, endMs: number
   };
 }
 
-/** Derives the inputs of the spread model. Partitions and kills are not modeled. */
+/**
+ * Returns the inputs for the model that predicts how fast words spread. The model ignores
+ * partitions and killed robots.
+ */
 export function expectationOf(parameters: Omit<RunParameters, "faultsMs">): Expectation {
   const { robots, copies, exchange, fanout, gossipMs, latencyMs, latencyJitterMs } = parameters;
   const { rules } = parameters.plan;

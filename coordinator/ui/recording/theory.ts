@@ -26,7 +26,10 @@ export interface SpreadPrediction {
   readonly informed: readonly number[];
   /** Expected number of rounds until all robots are informed. */
   readonly rounds: number;
-  /** Messages per robot that carry the rumor to an uninformed robot, including dropped ones. */
+  /**
+   * Average number of messages that each robot sends to pass the rumor to uninformed robots,
+   * including messages that are dropped.
+   */
   readonly payloads: number;
 }
 

@@ -63,7 +63,7 @@ export class Cursor {
 
   #quit(): void {
     this.show();
-    // The listener is removed, so this signal ends the process.
+    // The SIGQUIT listener has been removed, so raising the signal again terminates the process.
     this.#process.kill(this.#process.pid, "SIGQUIT");
   }
 }

@@ -10,7 +10,7 @@ import { headOf, textWidth } from "./text.ts";
 export type TextStyle = Extract<Parameters<typeof styleText>[0], string>;
 
 export interface TextSpan {
-  /** Must not contain escape sequences or control characters. */
+  /** Text of the span. It must not contain escape sequences or control characters. */
   readonly text: string;
   readonly style?: TextStyle | undefined;
 }

@@ -63,7 +63,7 @@ export class Painter {
   }
 
   #flush(output: string): void {
-    // Typed characters may have moved the cursor to the right.
+    // Start with a carriage return, because the user may have moved the cursor by typing.
     this.#write(`${BEGIN_UPDATE}\r${output}${END_UPDATE}`);
   }
 }

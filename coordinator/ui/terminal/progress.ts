@@ -27,7 +27,7 @@ export interface RobotProgress {
   readonly note?: string;
 }
 
-/** Shows progress on a terminal; elsewhere it does nothing. */
+/** Progress indicator that draws nothing unless the output is a terminal. */
 export interface ProgressView {
   show(progress: RobotProgress): void;
   /** Removes the bar and restores the cursor. Idempotent. */

@@ -7,7 +7,7 @@ import { ASCII, type Glyphs, UNICODE } from "./glyphs.ts";
 
 /** Subset of `process.stdout` needed for drawing. The size may change at any time. */
 export interface Terminal {
-  /** Width, or 0 or absent if unknown. */
+  /** Terminal width in columns. It is 0 or undefined if the width is unknown. */
   readonly columns?: number;
   readonly rows?: number;
   write(text: string): unknown;

@@ -9,7 +9,7 @@ import type { MessageBlock } from "./client/messages.ts";
 import { type Condition, CONDITIONS, type RobotBlock } from "./client/robots.ts";
 import type { RunBlock } from "./client/run.ts";
 
-/** Events per block; a few megabytes of JSON. */
+/** Target number of events per block, which amounts to a few megabytes of JSON. */
 const BLOCK_EVENTS = 20_000;
 
 export interface MessageFacts {
@@ -64,7 +64,7 @@ export class BlockWriter {
     this.#messageUs = atUs;
   }
 
-  /** Records a robot's new condition and the number of words it knows. */
+  /** Records a robot's new state and the number of words it knows. */
   robot(atUs: number, robot: number, condition: Condition, known: number): void {
     const block = this.#robots;
     block.stepsUs.push(atUs - this.#robotUs);

@@ -32,7 +32,10 @@ export function html(strings: TemplateStringsArray, ...parts: readonly HtmlPart[
   return new Html(pieces.join(""));
 }
 
-/** Marks a string as trusted markup, without escaping. Never pass run data. */
+/**
+ * Marks a string as trusted markup, without escaping it. Never call this with untrusted data, such
+ * as a node's output.
+ */
 export function markup(text: string): Html {
   return new Html(text);
 }

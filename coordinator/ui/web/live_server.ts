@@ -58,14 +58,16 @@ function createApp(
       if (isAllowedHost(c.req.header("host"))) return next();
       return c.text("The Host header must be an IP address or localhost.\n", 403);
     }
-    // Other sites do not know the token, so no Host check is needed.
+    // A malicious site cannot know the access token, so the Host header does not need to be
+    // checked.
     if (constantTimeEqual(c.req.query("token") ?? "", token)) return next();
     return c.text("Missing or invalid access token.\n", 403);
   });
   app.use(methodNotAllowed({ app }));
   app.get("/", (c) => c.html(page));
   app.get("/events", (c) => {
-    // Browsers send Last-Event-ID only on automatic reconnects, so the page also passes `last`.
+    // Browsers send Last-Event-ID only on automatic reconnects, so the page also passes the ID in
+    // the `last` query parameter.
     feed.listen(c.env.outgoing, c.req.header("last-event-id") ?? c.req.query("last"));
     return RESPONSE_ALREADY_SENT;
   });

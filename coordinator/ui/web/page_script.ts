@@ -1,7 +1,7 @@
 /**
  * Provides the browser script of a page as a single bundle.
  *
- * The npm package and the Docker image ship bundles prebuilt by `tools/bundle_pages.ts`. A clone
+ * The npm package and the Docker image ship bundles prebuilt by `tools/bundle_pages.ts`. A source checkout
  * bundles on demand with rolldown, which is only a development dependency.
  *
  * @module
@@ -47,7 +47,8 @@ export async function bundleScript(
     resolve: { alias },
     write: false,
     output: { format: "iife", minify: true, strict: true },
-    // By default an unresolved import is only a warning, and the page fails in the browser.
+    // Treat unresolved imports as errors. By default they are only warnings, and the page would
+    // then fail in the browser.
     onLog: (level, log, handle) => handle(log.code === "UNRESOLVED_IMPORT" ? "error" : level, log),
   });
   const { code } = output[0];

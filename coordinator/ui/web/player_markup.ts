@@ -21,7 +21,7 @@ function legendEntry(size: number, shapes: string, text: string, width = size): 
 
 const ROBOT = '<circle class="full" cx="7" cy="7" r="4"/>';
 
-/** Additional legend entries for runs that track words. */
+/** Additional legend entries for runs in which robots exchange the words of a secret. */
 const WORD_LEGEND = [
   legendEntry(10, '<path class="know" d="M0 5h30"/>', "words known", 30),
   legendEntry(10, '<path class="expected" d="M1 5h28"/>', "predicted", 30),

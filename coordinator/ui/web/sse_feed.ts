@@ -30,7 +30,10 @@ export class SseFeed {
   readonly #entries: string[] = [];
   #first = 0;
 
-  /** @param generation Unique per server start. Event IDs from other generations are ignored. */
+  /**
+   * @param generation Identifier that changes each time the server starts. Event IDs issued before
+   *   a restart are ignored.
+   */
   constructor(generation: string) {
     this.#generation = generation;
   }

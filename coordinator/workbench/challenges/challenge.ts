@@ -1,5 +1,5 @@
 /**
- * Definition of a challenge row: its program, test flags, targets and tolerated faults.
+ * Defines a challenge: its program, test flags, performance targets and tolerated faults.
  *
  * @module
  */
@@ -16,9 +16,9 @@ export interface Challenge {
   readonly title: string;
   /** Program name for `hearsay node`. */
   readonly program: string;
-  /** Arguments of the program. */
+  /** Command-line arguments passed to the program. */
   readonly args?: readonly string[];
-  /** Replaces `args` with `--delivery exact`. */
+  /** Arguments to use instead of `args` when the test runs with `--delivery exact`. */
   readonly exactArgs?: readonly string[];
   /** Flags passed verbatim to `maelstrom test` or `hearsay test`. */
   readonly flags: string;

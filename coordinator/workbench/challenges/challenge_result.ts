@@ -1,5 +1,5 @@
 /**
- * Aggregates the results of a row's seeds into one verdict and worst-case metrics.
+ * Combines the runs of a challenge, one per seed, into a single verdict and worst-case metrics.
  *
  * @module
  */
@@ -14,7 +14,8 @@ export interface Figures {
   /** Inter-server messages per operation. */
   readonly msgsPerOp: number | undefined;
   /**
-   * Median time for an element to reach all nodes, or median operation latency for other workloads.
+   * Median latency. For set workloads, this is the time for an element to reach all nodes. For
+   * other workloads, it is the operation latency.
    */
   readonly medianMs: number | undefined;
   readonly maxMs: number | undefined;
@@ -39,7 +40,7 @@ export interface ChallengeResult {
   readonly missing: string | undefined;
   /** Number of seeds requested. */
   readonly seeds: number;
-  /** Completed tests. */
+  /** Results of the seeds that have finished. */
   readonly done: readonly SeedResult[];
 }
 
@@ -71,7 +72,10 @@ function figuresOf({ record, net, stats, availability, workload }: TestOutcome):
   };
 }
 
-/** Returns a row's verdict. An unfinished row is unknown unless a seed has already failed. */
+/**
+ * Returns the verdict for a challenge. An unfinished challenge is `unknown` unless one of its runs
+ * has already failed.
+ */
 export function verdictOf({ missing, seeds, done }: ChallengeResult): Verdict {
   if (missing !== undefined) return false;
   const verdicts = done.map(({ valid }) => valid);

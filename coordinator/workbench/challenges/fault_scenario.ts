@@ -1,5 +1,5 @@
 /**
- * Adds extra faults to a row's test plan, limited to those the row tolerates.
+ * Adds extra faults to a challenge's test plan, skipping any that its program does not tolerate.
  *
  * @module
  */
@@ -7,7 +7,7 @@ import { describeRule } from "../../../robots/faults/describe.ts";
 import { badLinks, FAULT_KINDS, type NemesisKind, type TestPlan } from "../plan.ts";
 import { type Challenge, ALL_FAULT_KINDS } from "./challenge.ts";
 
-/** Faults to inject in addition to those in a row's own flags. */
+/** Faults to inject in addition to those that the challenge itself specifies. */
 export interface FaultScenario {
   readonly nemesis: readonly NemesisKind[];
   /** Mean interval between nemesis actions. @default the plan's interval */

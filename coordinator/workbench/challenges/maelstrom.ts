@@ -1,6 +1,6 @@
 /**
- * Builds the command that runs a row under Maelstrom from the repository root. Maelstrom supports
- * neither targets nor seeds.
+ * Builds the command that runs a challenge under Maelstrom from the repository root. Maelstrom
+ * supports neither performance targets nor seeds.
  *
  * @module
  */
@@ -9,8 +9,8 @@ import type { Challenge } from "./challenge.ts";
 const MAELSTROM = "maelstrom/maelstrom";
 
 /**
- * This launcher uses one process per node on any Node version, so that 25 nodes can start within 10
- * seconds.
+ * Launcher script. It needs only one process per node, regardless of the Node.js version, so 25
+ * nodes can start within Maelstrom's 10-second limit.
  */
 const BIN = "bin/hearsay";
 

@@ -10,7 +10,10 @@ import { ALL_FAULT_KINDS, type SurvivedFault, type Challenge } from "./challenge
 /** Network faults only, for workloads in which every request must succeed. */
 const NETWORK_FAULTS: readonly SurvivedFault[] = ["partition", "one-way", "loss", "duplicate"];
 
-/** For programs without persistence, which can lose acknowledged writes when killed. */
+/**
+ * All faults except kills, for programs that have no persistence and could lose acknowledged writes
+ * when killed.
+ */
 const ALL_BUT_KILL: readonly SurvivedFault[] = ALL_FAULT_KINDS.filter((fault) => fault !== "kill");
 
 const EFFICIENT = "-w broadcast --node-count 25 --time-limit 20 --rate 100 --latency 100";
@@ -166,9 +169,10 @@ export const ROWS: readonly Challenge[] = [
 ];
 
 /**
- * Returns the rows that match patterns such as `3d` or `3*`, in matrix order.
+ * Returns the challenges whose IDs match patterns such as `3d` or `3*`, in the order they are
+ * defined.
  *
- * @throws UserError with exit code 2 if a pattern matches no row.
+ * @throws UserError with exit code 2 if a pattern matches no challenge.
  */
 export function rowsNamed(patterns: readonly string[]): Challenge[] {
   const tests = patterns.map((pattern) => {

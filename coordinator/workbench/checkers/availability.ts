@@ -9,14 +9,17 @@ import type { HistoryEvent, CheckMode, Verdict } from "./history.ts";
 /** The minimum fraction of successful operations, from 0 to 1, or `total` for all of them. */
 export type AvailabilityGoal = "total" | number;
 
-/** Maximum number of unsuccessful operations listed. All are counted. */
+/** Maximum number of unsuccessful operations listed in the result. The rest are only counted. */
 const UNAVAILABLE_SHOWN_MAX = 32;
 
 export interface AvailabilityResult {
   readonly valid: Verdict;
   readonly okCount: number;
   readonly invokedCount: number;
-  /** ok / invoked, or 1 for an empty history. Compat mode rounds it to float32, like Maelstrom. */
+  /**
+   * Fraction of invoked operations that succeeded, or 1 for an empty history. Compat mode rounds it
+   * to float32, as Maelstrom does.
+   */
   readonly okFraction: number;
   /** History indexes of the invocations that did not succeed. */
   readonly notOk: readonly number[];

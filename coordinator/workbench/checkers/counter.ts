@@ -16,7 +16,7 @@ import { isList } from "./json_values.ts";
  */
 const RANGES_MAX = 4096;
 
-/** Maximum number of errors listed. All are counted. */
+/** Maximum number of errors listed in the result. Further errors are only counted. */
 const COUNTER_ERRORS_SHOWN_MAX = 32;
 
 /** An inclusive integer range. */
@@ -43,7 +43,7 @@ export interface CounterError {
 export interface CounterResult {
   readonly valid: Verdict;
   readonly finalReads: readonly Json[];
-  /** Possible final reads. */
+  /** Ranges of values that a final read may validly return. */
   readonly acceptable: readonly Range[];
   /** False if `acceptable` is an over-approximation. @see RANGES_MAX */
   readonly exact: boolean;
@@ -104,8 +104,8 @@ export function counter(history: readonly HistoryEvent[], mode: CheckMode): Coun
 }
 
 /**
- * Computes the acknowledged total plus any subset of indeterminate adds. Equal deltas are batched
- * in powers of two.
+ * Computes every possible counter value: the acknowledged total plus any subset of the
+ * indeterminate adds. Equal deltas are batched in powers of two.
  */
 function acceptableSums(adds: readonly Operation[]): Sums {
   let acknowledged = 0;
@@ -187,7 +187,7 @@ class Sums {
     this.ranges = [[base, base]];
   }
 
-  /** Adds a delta that each sum may include or omit. */
+  /** Extends the set with the result of adding `delta` to each existing sum. */
   add(delta: number): void {
     if (delta === 0) return;
     const moved = this.ranges.map(([low, high]): Range => [low + delta, high + delta]);

@@ -32,7 +32,10 @@ export interface HistoryEvent {
 export interface Operation {
   readonly process: number;
   readonly f: string;
-  /** History indexes. `completedAt` is Infinity if the operation never completed. */
+  /**
+   * Positions of the invocation and the completion in the history. `completedAt` is Infinity if the
+   * operation never completed.
+   */
   readonly invokedAt: number;
   readonly completedAt: number;
   readonly type: Completion;
@@ -51,8 +54,8 @@ export interface Operation {
 export type Verdict = true | false | "unknown";
 
 /**
- * `compat` checks exactly as Maelstrom does. `strict` also covers its blind spots (see
- * docs/workbench.md).
+ * `compat` performs the same checks as Maelstrom. `strict` also detects errors that Maelstrom
+ * misses (see docs/workbench.md).
  */
 export type CheckMode = "compat" | "strict";
 

@@ -7,7 +7,8 @@ import { isNumber, stringifyJson } from "../../../robots/engine/json.ts";
 import type { Json } from "./history.ts";
 
 /**
- * Returns a Map key that is equal exactly for deeply equal values, ignoring object key order.
+ * Returns a Map key for a value. Two values get the same key if and only if they are deeply equal,
+ * ignoring the order of object properties.
  *
  * @example
  * ```ts

@@ -53,5 +53,7 @@ export function latencies(history: readonly HistoryEvent[]): Latencies[] {
   }));
 }
 
-/** Histories use nanoseconds, results milliseconds. */
+/**
+ * Conversion factor between history timestamps (nanoseconds) and reported latencies (milliseconds).
+ */
 export const NANOSECONDS_PER_MS = 1_000_000;

@@ -19,24 +19,24 @@ import type { SetViolation } from "./set_full_strict.ts";
 import { compareJson } from "./json_values.ts";
 
 /**
- * Maximum number of element timelines reported, highest latency first. All elements are still
- * listed.
+ * Maximum number of elements reported with a detailed timeline, highest latency first. The others
+ * are listed without one.
  */
 const ELEMENTS_SHOWN_MAX = 8;
 
 /** The visibility of one element over time. Positions are history indexes. */
 export interface ElementTimeline {
   readonly element: Json;
-  /** The invocation of the add. */
+  /** History index at which the element's `add` operation was invoked. */
   readonly addedAt: number;
-  /** The event at which the element became known. */
+  /** History index at which the element was first acknowledged or read. */
   readonly knownAt: number | undefined;
   /** Invocations of the last read that contained the element and the last read that omitted it. */
   readonly lastPresentAt: number | undefined;
   readonly lastAbsentAt: number | undefined;
   /**
-   * Time from becoming known to the last read that omitted it (if stable) or contained it (if
-   * lost), at least 0.
+   * Time from when the element was first acknowledged or read until the last read that omitted it
+   * (for a stable element) or contained it (for a lost one). Never negative.
    */
   readonly latencyMs: number;
 }
@@ -126,7 +126,8 @@ function classify({ knownAt, lastPresent, lastAbsent }: SetElement): "stable" | 
   const presentAt = lastPresent?.operation.invokedAt ?? -1;
   const absentAt = lastAbsent?.operation.invokedAt ?? -1;
   if (presentAt > absentAt) return "stable";
-  // A read invoked before the element was known may have preceded the add.
+  // A read invoked before the element was acknowledged or seen may have run before the add, so it
+  // does not prove a loss.
   return absentAt > presentAt && absentAt > knownAt ? "lost" : "never";
 }
 

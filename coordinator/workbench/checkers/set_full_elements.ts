@@ -30,7 +30,7 @@ export interface DuplicatedElement {
   readonly read: number;
 }
 
-/** Parses an ok read. @throws RangeError if its value is not an array. */
+/** Parses a successful read. @throws RangeError if its value is not an array. */
 export function readOf(operation: Operation): SetRead {
   const { value, completedAt } = operation;
   if (!isList(value))

@@ -11,7 +11,7 @@ import type { Json, Operation } from "./history.ts";
 import type { DuplicatedElement, SetElement, SetRead } from "./set_full_elements.ts";
 import { identityOf } from "./json_values.ts";
 
-/** Maximum elements listed per kind of violation. All are counted. */
+/** Maximum number of elements listed per kind of violation. Further elements are only counted. */
 const VIOLATIONS_SHOWN_MAX = 32;
 
 /**
@@ -84,7 +84,7 @@ export function findSetViolations({
     }
     for (const value of previousReads.get(client) ?? []) {
       const identity = identityOf(value);
-      // Elements that should not have been visible may disappear.
+      // Report a disappearance only if the element may have been added successfully.
       if (!present.has(identity) && attempts.get(identity)?.failed === false)
         add("forgotten", value, invokedAt);
     }

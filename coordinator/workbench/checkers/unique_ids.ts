@@ -7,7 +7,10 @@ import { operationsOf } from "./history.ts";
 import { compareJson, identityOf } from "./json_values.ts";
 import type { HistoryEvent, Json, CheckMode, Verdict } from "./history.ts";
 
-/** Maximum duplicates listed, most frequent first, as in Jepsen. All are counted. */
+/**
+ * Maximum number of duplicate IDs listed, most frequent first, as in Jepsen. The rest are only
+ * counted.
+ */
 const DUPLICATED_SHOWN_MAX = 48;
 
 export interface DuplicatedId {

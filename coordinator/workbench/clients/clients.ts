@@ -1,7 +1,7 @@
 /**
- * Test clients. Each thread performs one operation at a time against one node and records the
- * invocation and completion in the history. As in Jepsen, after an indeterminate operation the
- * thread continues as a new process with a new client.
+ * Clients that drive a test. Each client thread performs one operation at a time against one node
+ * and records the invocation and completion in the history. As in Jepsen, after an operation with
+ * an unknown outcome, the thread continues with a new process ID and a new client.
  *
  * @module
  */

@@ -22,7 +22,7 @@ export interface ScriptedInvocation {
   readonly ask: Invocation;
 }
 
-/** A running phase. */
+/** A test phase that is in progress. */
 export interface Phase {
   /** Called when a thread has completed its operation. */
   onIdle(thread: number): void;
@@ -138,13 +138,16 @@ export class RateLimited extends BasePhase {
     }
     // Keep the original schedule after a slightly late timer, but reset it if the run has fallen
     // far behind.
-    if (this.clock.nowNs() - this.#dueNs > this.#meanNs * BEHIND_MAX)
+    if (this.clock.nowNs() - this.#dueNs > this.#meanNs * OVERDUE_OPERATIONS_MAX)
       this.#dueNs = this.clock.nowNs();
     this.#scheduleNext();
     this.begin(chosen.thread, chosen.ask);
   }
 
-  /** Requests an operation for each idle thread in turn, starting at a random thread. */
+  /**
+   * Asks the generator for an operation, trying each idle thread in turn, starting with a random
+   * one.
+   */
   #choose(random: Random): { thread: number; ask: Invocation } | "later" | "done" {
     const { count } = this.clients;
     const first = randomBelow(random, count);
@@ -160,8 +163,11 @@ export class RateLimited extends BasePhase {
   }
 }
 
-/** Number of operations the run may fall behind before it stops catching up. */
-const BEHIND_MAX = 10;
+/**
+ * Maximum number of overdue operations. If the run falls further behind schedule, it skips them
+ * instead of catching up.
+ */
+const OVERDUE_OPERATIONS_MAX = 10;
 
 /** Runs operations back to back until the generator returns `done` for every thread. */
 export class Unthrottled extends BasePhase {

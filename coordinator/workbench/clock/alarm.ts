@@ -7,10 +7,10 @@
  */
 import { Worker } from "node:worker_threads";
 
-/** Sentinel cell value: no deadline is set. */
+/** Special deadline value meaning that no deadline is set. */
 export const NEVER_NS = 2n ** 62n;
 
-/** Sentinel cell value: the worker must exit. */
+/** Special deadline value that tells the worker thread to exit. */
 export const STOP_NS = -1n;
 
 /** Data passed to the worker thread. */

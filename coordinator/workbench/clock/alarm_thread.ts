@@ -17,7 +17,7 @@ for (;;) {
   if (dueNs === STOP_NS) break;
   const leftNs = dueNs - (process.hrtime.bigint() - startedNs);
   if (leftNs > 0n) {
-    // Also wakes up when the deadline changes.
+    // The wait also ends early if the main thread changes the deadline.
     Atomics.wait(cell, 0, dueNs, dueNs === NEVER_NS ? Infinity : Number(leftNs) / NS_PER_MS);
   } else if (Atomics.compareExchange(cell, 0, dueNs, NEVER_NS) === dueNs) {
     parentPort!.postMessage(0, []);

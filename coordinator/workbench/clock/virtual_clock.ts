@@ -8,7 +8,10 @@ import { promiseHooks } from "node:v8";
 import { TimerQueue } from "./timer_queue.ts";
 import type { Cancel, Clock } from "./clock.ts";
 
-/** Steps between yields to the event loop, which handles Ctrl-C and progress output. */
+/**
+ * Number of timers to fire before yielding to the event loop, so that Ctrl-C and progress output
+ * keep working.
+ */
 const STEPS_PER_TURN = 10_000;
 
 /** Clock that advances only inside {@linkcode run}. */
@@ -77,7 +80,7 @@ export class VirtualClock implements Clock {
   }
 }
 
-/** Captured before a module under test can replace the global. */
+/** The real `setImmediate`, saved before the global is replaced for the module under test. */
 const { setImmediate: realSetImmediate } = globalThis;
 
 /** Yields to the event loop, which drains the microtask queue. */

@@ -14,7 +14,10 @@ import type { Cancel, Clock } from "./clock.ts";
  */
 const ACTIONS_PER_TURN = 1024;
 
-/** Wake-up latency from the alarm thread to the main thread. The alarm is set this much earlier. */
+/**
+ * Time that the alarm thread needs to wake the main thread. The alarm is set early by this amount
+ * to compensate.
+ */
 const WAKEUP_LATENCY_NS = 80_000;
 
 /** Deadlines closer than this are polled with `setImmediate`, because the alarm would fire late. */

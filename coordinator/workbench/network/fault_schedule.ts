@@ -1,6 +1,6 @@
 /**
- * Fault events and the nemesis schedule. The schedule is derived from the seed before the run, so
- * node behavior cannot affect it.
+ * Defines fault events and schedules the random faults requested with `--nemesis`. The schedule is
+ * derived from the seed before the run, so node behavior cannot affect it.
  *
  * @module
  */
@@ -15,13 +15,18 @@ export interface FaultEvent {
   readonly f: "cut" | "heal" | "kill" | "restart" | "pause" | "resume";
   /** Human-readable description. */
   readonly what: string;
-  /** For `cut`: the blocked links as [sender, receiver] pairs. Replaces the previous partition. */
+  /**
+   * Links that a partition event blocks, as [sender, receiver] pairs. They replace those of the
+   * previous partition.
+   */
   readonly cuts?: readonly BlockedLink[];
   /** Target nodes of `kill`, `restart`, `pause` and `resume`. */
   readonly nodes?: readonly string[];
-  /** For `kill`: also wipe the nodes' disks. */
+  /** Whether a `kill` event also wipes the nodes' disks. */
   readonly forgets?: true;
-  /** Index of the fault plan rule that caused the event. Absent for nemesis events. */
+  /**
+   * Index of the fault plan rule that caused the event. Absent for random faults from `--nemesis`.
+   */
   readonly rule?: number;
 }
 
@@ -88,7 +93,10 @@ function partitionPairs(nodes: readonly string[], kinds: readonly NemesisKind[])
   };
 }
 
-/** Targets either one node or up to half of the nodes. */
+/**
+ * Creates a generator of node faults and their recoveries. Each fault affects either one node or up
+ * to half of the nodes.
+ */
 function nodePairs(
   nodes: readonly string[],
   fault: "kill" | "pause",

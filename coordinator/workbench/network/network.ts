@@ -29,7 +29,10 @@ export interface NetworkOptions {
   readonly journal: NetworkJournal;
 }
 
-/** Routes messages. The outcome of the n-th message on a link depends only on the seed. */
+/**
+ * Routes messages between endpoints. Whether the n-th message on a link is delayed, dropped or
+ * duplicated depends only on the seed.
+ */
 export class Network {
   readonly faults: WorldFaults;
   readonly #clock: Clock;
@@ -39,7 +42,7 @@ export class Network {
   readonly #random: KeyedRandom;
   readonly #endpoints = new Map<string, Endpoint>();
   readonly #links = new Map<string, Link>();
-  /** Blocked senders, by receiver. */
+  /** For each receiver, the senders whose messages are blocked by the current partition. */
   #blocked = new Map<string, Set<string>>();
   readonly #down = new Set<string>();
   #nextId = 0;
@@ -63,7 +66,7 @@ export class Network {
     this.#faultsFromNs = this.#clock.nowNs();
   }
 
-  /** Microseconds since the faults began. */
+  /** Microseconds since the fault plan started. */
   get faultsUs(): number {
     return Math.max(0, this.#clock.nowNs() - this.#faultsFromNs) / 1000;
   }

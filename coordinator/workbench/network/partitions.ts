@@ -13,19 +13,22 @@ export type BlockedLink = readonly [sender: string, receiver: string];
 
 export interface RandomPartition {
   readonly cuts: readonly BlockedLink[];
-  /** Human-readable description of the shape and its groups. */
+  /** Human-readable description of the partition type and the groups of nodes. */
   readonly what: string;
 }
 
-/** Shapes that split the cluster into two groups. */
+/** Partition types that split the cluster into two groups. */
 const SPLITS: readonly Shape[] = ["isolate", "third", "halves"];
 
-/** Minimum size of a majorities ring. With two nodes, the only majority is the whole cluster. */
+/**
+ * Minimum cluster size for a ring of overlapping majorities. With two nodes, the only majority is
+ * the whole cluster.
+ */
 const RING_MIN = 3;
 
 /**
- * Picks a random partition: one isolated node, one third, two halves, or a ring of overlapping
- * majorities.
+ * Picks a random partition, which isolates one node, isolates a third of the nodes, splits the
+ * cluster in half, or forms a ring of overlapping majorities.
  */
 export function randomPartition(
   nodes: readonly string[],

@@ -14,8 +14,8 @@ import { type FaultEvent, nodeStep } from "./fault_schedule.ts";
 type Planned = Pick<TestPlan, "nodes" | "faults" | "timeLimitMs">;
 
 /**
- * Returns the plan's events, unsorted. Partition events are informational, since the injector
- * enforces those rules.
+ * Returns the plan's fault events, unsorted. Partition events are used only for reporting, because
+ * the fault injector enforces partition rules itself.
  */
 export function plannedEvents(plan: Planned, faults: WorldFaults): FaultEvent[] {
   const events = [...partitions(plan), ...processFaults(plan, faults)];

@@ -47,7 +47,10 @@ function grid(nodes: readonly string[]): Topology {
   ]);
 }
 
-/** Builds a line. As in Maelstrom, a single node gets an empty topology. */
+/**
+ * Builds a topology that connects the nodes in a line. As in Maelstrom, the topology is empty if
+ * there is only one node.
+ */
 function line(nodes: readonly string[]): Topology {
   return nodes.length < 2 ? {} : graph(nodes, (index) => [index - 1, index + 1]);
 }

@@ -56,7 +56,9 @@ class ModuleHost implements NodeHost {
   readonly #options: ModuleHostOptions;
   readonly #events: HostEvents;
   readonly #instances = new Map<string, NodeInstance>();
-  /** Number of starts per node. Each generation gets its own random stream. */
+  /**
+   * Number of times each node has started, used to give it a new random stream after every restart.
+   */
   readonly #startCounts = new Map<string, number>();
   /** Each node's disk, which survives restarts within the run. */
   readonly #disks = new Map<string, MemoryDisk>();

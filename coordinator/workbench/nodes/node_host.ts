@@ -44,7 +44,7 @@ export interface HostEvents {
 
 /** Hosts the nodes of one run. Messages to a node that is not running are ignored. */
 export interface NodeHost {
-  /** Starts a new generation of a node. The caller must then send `init`. */
+  /** Starts or restarts a node. The caller must then send `init`. */
   start(node: string): void;
   deliver(node: string, envelope: Envelope): void;
   /** Kills a node. Resolves when it has exited, after which it produces no more events. */

@@ -28,7 +28,7 @@ export interface NodeLogOptions {
   readonly line?: (line: string) => void;
 }
 
-/** A node's log, shared by all of its generations. */
+/** A node's log, which continues across restarts. */
 export class NodeLog {
   readonly #file: WriteStream | undefined;
   readonly #line: ((line: string) => void) | undefined;

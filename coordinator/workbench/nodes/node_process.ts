@@ -19,11 +19,14 @@ import { MARK_VARIABLE, signalGroup } from "./process_group.ts";
 /** Maximum message size. Large enough for programs that send their full state in one line. */
 const LINE_BYTES_MAX = 16 * 1024 * 1024;
 
-/** Input buffered for a node that is not reading. Further messages are dropped. */
+/**
+ * Maximum amount of input to buffer for a node that is not reading stdin. Further messages are
+ * dropped.
+ */
 export const BACKLOG_CHARACTERS_MAX = LINE_BYTES_MAX;
 
 /** Timeout for draining output after exit, since child processes may hold stdout open. */
-const DRAIN_MS_MAX = 500;
+const DRAIN_TIMEOUT_MS = 500;
 
 /**
  * Grace period before a closed stdin or stdout is reported, since the process is usually about to
@@ -32,7 +35,7 @@ const DRAIN_MS_MAX = 500;
 const CLOSE_GRACE_MS = 500;
 
 /** Timeout for exit after SIGKILL. Only a process blocked in the kernel takes longer. */
-const EXIT_MS_MAX = 5000;
+const EXIT_TIMEOUT_MS = 5000;
 
 /** How long to stop reading a node's output when applying backpressure. */
 const BACKPRESSURE_MS = 5;
@@ -73,7 +76,7 @@ export class NodeProcess {
   readonly #drained = Promise.withResolvers<void>();
   #lastLines: () => readonly string[] = () => [];
   readonly #timers = new Set<NodeJS.Timeout>();
-  /** Once set, no further events are emitted. */
+  /** Whether this process has been shut down. No events are emitted afterward. */
   #isClosed = false;
   #hasExited = false;
   #isPaused = false;
@@ -144,8 +147,8 @@ export class NodeProcess {
     this.#end();
     if (this.pid === undefined) return;
     if (!this.#hasExited) signalGroup(this.pid, "SIGKILL");
-    await waitAtMost(EXIT_MS_MAX, this.#exit.promise);
-    await waitAtMost(DRAIN_MS_MAX, this.#drained.promise);
+    await waitAtMost(EXIT_TIMEOUT_MS, this.#exit.promise);
+    await waitAtMost(DRAIN_TIMEOUT_MS, this.#drained.promise);
     this.#stderr!.destroy();
   }
 
@@ -189,7 +192,7 @@ export class NodeProcess {
   }
 
   #overflow(): void {
-    // A paused node cannot read, so do not report it.
+    // A paused node cannot read its input, so do not report the overflow as an error.
     if (this.#hasOverflowed || this.#isPaused) return;
     this.#hasOverflowed = true;
     this.#report(
@@ -213,7 +216,7 @@ export class NodeProcess {
     signalGroup(this.pid!, "SIGKILL");
     this.#exit.resolve();
     if (this.#isClosed) return;
-    await waitAtMost(DRAIN_MS_MAX, this.#drained.promise);
+    await waitAtMost(DRAIN_TIMEOUT_MS, this.#drained.promise);
     if (this.#isClosed) return;
     this.#end();
     this.#stderr!.destroy();

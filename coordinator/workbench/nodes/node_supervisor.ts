@@ -20,7 +20,7 @@ import type { TestPlan } from "../plan.ts";
 import type { LateResponse } from "../record/record.ts";
 
 /** Timeout for the `init` response, the same as Maelstrom's. */
-const INIT_MS_MAX = 10_000;
+const INIT_TIMEOUT_MS = 10_000;
 
 /**
  * Maximum messages buffered for a node that has not sent anything yet. Further messages are
@@ -49,7 +49,7 @@ export class NodeSupervisor {
   readonly #killed = new Set<string>();
   readonly #paused = new Set<string>();
   readonly #crashed = new Set<string>();
-  /** Nodes that have responded to a closed client. */
+  /** Nodes that sent a response after the client had timed out and closed. */
   readonly #late = new Set<string>();
   /** Callbacks that abort pending `init` requests, by node. */
   readonly #pendingInits = new Map<string, (problem: string) => void>();
@@ -73,7 +73,8 @@ export class NodeSupervisor {
         if (this.#late.has(writer) && plan.delivery === "maelstrom") return undefined;
         if (src !== writer && !network.has(src) && !options.wasClient(src))
           return `src must be ${writer} or the sender of a forwarded message, got ${stringifyJson(src)}`;
-        // A response to a closed client is late, not misaddressed.
+        // A client that has closed is still a known destination: a response to it is late rather
+        // than misaddressed.
         const isUnknownDest = !network.has(dest) && !options.wasClient(dest);
         if (src !== writer || dest === writer || isUnknownDest)
           this.unmatched.record(writer, message, options.clock.nowNs(), true);
@@ -195,8 +196,9 @@ export class NodeSupervisor {
   }
 
   /**
-   * Reports a response to a closed client. Skipped after any pause, because a paused node cannot
-   * know it is late and Maelstrom never pauses nodes.
+   * Reports a response that was sent after its client had closed. Does nothing once any node has
+   * been paused, because a paused node cannot know that it is late, and Maelstrom never pauses
+   * nodes.
    */
   #reportLateResponse(node: string, client: string): void {
     const { clock, onLateResponse } = this.#options;
@@ -216,7 +218,7 @@ export class NodeSupervisor {
     this.#killed.add(node);
     this.#paused.delete(node);
     this.#options.network.setDown(node, true);
-    // Abort this generation's pending `init` request.
+    // Abort the `init` request if the killed node had not yet responded to it.
     this.#pendingInits.get(node)?.(`${node} was killed before responding to init`);
     void this.#host.kill(node);
     if (forgets) this.#host.wipeDisk(node);
@@ -260,9 +262,9 @@ export class NodeSupervisor {
         resolve(problem);
       };
       this.#pendingInits.set(node, end);
-      const cancel = clock.at(request.sentNs + INIT_MS_MAX * NS_PER_MS, () =>
+      const cancel = clock.at(request.sentNs + INIT_TIMEOUT_MS * NS_PER_MS, () =>
         end(
-          `${node} must respond to init within ${INIT_MS_MAX / 1000} s: ${this.#explainTimeout(request)}`,
+          `${node} must respond to init within ${INIT_TIMEOUT_MS / 1000} s: ${this.#explainTimeout(request)}`,
         ),
       );
       network.attach(name, {

@@ -12,12 +12,15 @@ import { signalProcess } from "../../../robots/platform/signal_process.ts";
 /** Environment variable that marks a run's processes and their descendants. */
 export const MARK_VARIABLE = "HEARSAY_NODE";
 
-/** Maximum number of scans. Several are needed because processes may fork during a scan. */
+/**
+ * Maximum number of scans of the process table. Several are needed because processes may fork
+ * during a scan.
+ */
 const SCANS_MAX = 40;
 
 /**
- * Consecutive empty scans required, because a process's environment is briefly unreadable during
- * exec.
+ * Number of consecutive scans that must find no process. One is not enough, because a process's
+ * environment is briefly unreadable during exec.
  */
 const EMPTY_SCANS = 2;
 const SCAN_INTERVAL_MS = 20;
@@ -42,7 +45,7 @@ export async function killMarked(mark: string): Promise<void> {
   }
 }
 
-/** Returns the IDs of running processes whose marker starts with `mark`. */
+/** Returns the IDs of running processes whose marker environment variable starts with `mark`. */
 async function findMarked(mark: string): Promise<number[]> {
   const names = await readdir("/proc").catch(() => []);
   const found = await Promise.all(

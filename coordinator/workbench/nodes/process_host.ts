@@ -59,7 +59,10 @@ class ProcessHost implements NodeHost {
   readonly #file: string;
   readonly #options: ProcessHostOptions;
   readonly #events: HostEvents;
-  /** Marker prefix shared by this host's processes and their descendants. */
+  /**
+   * Prefix of the environment variable value that identifies this host's processes and their
+   * descendants.
+   */
   readonly #mark = `${randomUUID()}.`;
   /**
    * Parent of the per-node `node.disk` directories (HEARSAY_DISK). Nodes create them on demand, and

@@ -1,6 +1,6 @@
 /**
  * Kills a run's nodes if the workbench dies without cleaning up. A shell in a separate session
- * reads from a pipe, which closes however the workbench exits.
+ * waits on a pipe, which closes no matter how the workbench exits.
  *
  * @module
  */
@@ -40,7 +40,7 @@ done
 export class Watchdog {
   readonly #shell: ChildProcess;
 
-  /** @param mark Marker prefix of the processes to kill. */
+  /** @param mark Prefix of the environment variable value that identifies the processes to kill. */
   constructor(mark: string) {
     this.#shell = spawn("/bin/sh", ["-c", SCRIPT, "sh", mark], {
       detached: true,

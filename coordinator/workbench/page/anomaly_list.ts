@@ -10,7 +10,10 @@ import type { Anomaly } from "../workload.ts";
 import { type Html, html } from "../../ui/web/html.ts";
 import { secondsOf } from "../clock/clock.ts";
 
-/** Limit on events per anomaly and anomalies per type. results.json has the full lists. */
+/**
+ * Maximum number of events listed per anomaly, and of anomalies listed per type. results.json has
+ * the full lists.
+ */
 const LISTED_MAX = 200;
 
 type Run = Pick<RunRecord, "history" | "endedNs">;
@@ -50,8 +53,8 @@ function renderCollapsed(others: readonly Anomaly[], run: Run): Html | false {
 }
 
 /**
- * Returns whether the diagram can show an anomaly. Unmet expectations and overflow counts have no
- * location.
+ * Returns whether the diagram can show an anomaly. It cannot show unmet expectations or "N more"
+ * entries, which refer to no event or value.
  */
 function hasLocation({ events, value }: Anomaly): boolean {
   return events.length > 0 || value !== undefined;

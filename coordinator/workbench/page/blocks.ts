@@ -13,7 +13,7 @@ import { BlockWriter } from "../../ui/web/block_writer.ts";
 import type { RunBlock } from "../../ui/web/client/run.ts";
 import type { OperationRow } from "./client/operation_row.ts";
 
-/** Operations per block; a few megabytes of JSON. */
+/** Number of operations per compressed block, which amounts to a few megabytes of JSON. */
 const BLOCK_ROWS = 20_000;
 
 /**

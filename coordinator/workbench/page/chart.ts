@@ -1,5 +1,6 @@
 /**
- * Renders SVG time charts with fault lanes above the plot. Colors come from CSS classes.
+ * Renders time-series charts as SVG, with faults shown as bars above the plot. Colors come from CSS
+ * classes.
  *
  * @module
  */
@@ -24,14 +25,17 @@ import { type SeriesLine, niceStep, windowS } from "./series.ts";
 /** Height of the plot plus the axis labels. */
 const HEIGHT = PLOT_BOTTOM + 36;
 
-/** Marker shapes, one per operation function. Shapes repeat if there are more functions. */
+/** Marker shapes, one per operation type. Shapes are reused if there are more types than shapes. */
 const MARKS = ["m-2 0h4m-2 -2v4", "m-2 -2h4v4h-4z", "m-2 2h4l-2 -4z", "m-2 -2l4 4m0 -4l-4 4"];
 
-/** Marker for charts with a single function, chosen for its short path. */
+/** Marker for charts with a single operation type. Its short SVG path keeps the page small. */
 const DOT = "m-1.5 0h3";
 
-/** Maximum gap between connected points, in time windows. */
-const GAP = 1.5;
+/**
+ * Maximum distance between two points that are joined by a line, as a multiple of the aggregation
+ * window.
+ */
+const GAP_WINDOWS_MAX = 1.5;
 
 /** Unit label of the latency charts. */
 export const LOG_MS = "ms, log scale; 0 on a separate row";
@@ -54,7 +58,8 @@ export function latencyChart(
   faults: readonly FaultSpan[],
 ): Html {
   const dots = operations.map(({ f, type, invokedNs, completedNs }) => {
-    // Round to nanoseconds, or floating-point residue would become the minimum of the log scale.
+    // Round to whole nanoseconds so that a tiny floating-point error cannot become the minimum of
+    // the log scale.
     const ms = Math.max(0, Math.round(Math.min(completedNs, endS * 1e9) - invokedNs)) / 1e6;
     return { f, type, atS: invokedNs / 1e9, ms };
   });
@@ -99,7 +104,7 @@ export function lineChart(
     const path = points.map(({ atS, y: value }, at) => {
       const position = `${xOf(atS, endS).toFixed(1)} ${y.toY(value).toFixed(1)}`;
       // Leave gaps for windows without data. An isolated point is drawn as a dot.
-      const isConnected = at > 0 && atS - points[at - 1]!.atS < GAP * windowS(endS);
+      const isConnected = at > 0 && atS - points[at - 1]!.atS < GAP_WINDOWS_MAX * windowS(endS);
       return isConnected ? `L${position}` : `M${position}h0`;
     });
     return html`<path class="line ${lineClass(name, i)}" d="${path.join("")}"

@@ -1,6 +1,6 @@
 /**
- * Draws faults above a time chart and as light shading in the plot. Each fault kind has one lane,
- * with extra rows where bands or labels would overlap.
+ * Draws faults as bars above a chart and as light shading in the plot. Each kind of fault has its
+ * own horizontal lane, which gets extra rows if bars or labels would overlap.
  *
  * @module
  */
@@ -9,23 +9,27 @@ import { type Html, html } from "../../ui/web/html.ts";
 import { secondsOf } from "../clock/clock.ts";
 import { LEFT, PLOT_BOTTOM, TOP, WIDTH, xOf } from "./scales.ts";
 
-const ROW = 15;
-const BAND = 11;
+const ROW_HEIGHT = 15;
+const BAND_HEIGHT = 11;
 /** Top margin, so that the outline of the first lane is not clipped. */
 const MARGIN = 2;
 
 /** Approximate width of a label character. */
-const LETTER = 6;
+const CHARACTER_WIDTH = 6;
 
 /** Maximum label length. The tooltip and the fault table have the full text. */
 const NAME_MAX = 24;
 
 /**
- * Maximum rows per lane for avoiding label overlap. Labels that do not fit appear only as tooltips.
+ * Maximum number of rows used to keep the labels of one fault kind from overlapping. Labels that
+ * still do not fit appear only as tooltips.
  */
 const ROWS_MAX = 4;
 
-/** Position of a fault in the lanes. Nodes that were down for the same interval share a band. */
+/**
+ * A bar that represents a fault above the chart. Nodes that were down during the same interval
+ * share one bar.
+ */
 export interface Band {
   readonly span: FaultSpan;
   /** Row index from the top, across all lanes. */
@@ -38,7 +42,7 @@ export interface Band {
 export interface FaultLanes {
   readonly bands: readonly Band[];
   readonly lanes: readonly { readonly kind: FaultSpan["kind"]; readonly row: number }[];
-  /** Total height of all lanes. */
+  /** Total height of the fault bars above the chart. */
   readonly height: number;
 }
 
@@ -57,7 +61,7 @@ export function faultLanes(faults: readonly FaultSpan[], endS: number): FaultLan
       const short = shortName(span);
       const nameX = nameXOf(from, to, short);
       const named = firstFree(namesEnd, Math.min(from, nameX), ROWS_MAX);
-      // Bands must never overlap, so the row limit does not apply to them.
+      // Fault bars must never overlap, so add as many rows as they need.
       const row = named ?? firstFree(bandsEnd, from, Infinity)!;
       bandsEnd[row] = to;
       const nameEnd = named === undefined ? to : nameX + widthOf(short);
@@ -67,14 +71,15 @@ export function faultLanes(faults: readonly FaultSpan[], endS: number): FaultLan
     lanes.push({ kind, row: top });
     top += bandsEnd.length;
   }
-  return { bands, lanes, height: top === 0 ? 0 : top * ROW + MARGIN };
+  return { bands, lanes, height: top === 0 ? 0 : top * ROW_HEIGHT + MARGIN };
 }
 
 /**
- * Renders the lanes and shading. Insert the result before the data so that it appears behind it.
+ * Renders the fault bars and shading. Insert the result before the data so that the data is drawn
+ * on top.
  */
 export function drawFaults({ bands, lanes, height }: FaultLanes, endS: number): Html[] {
-  const yOf = (row: number): number => row * ROW + MARGIN - height;
+  const yOf = (row: number): number => row * ROW_HEIGHT + MARGIN - height;
   const names = lanes.map(
     ({ kind, row }) =>
       html`<text class="tick" x="${LEFT - 6}" y="${yOf(row) + 9}" text-anchor="end"
@@ -98,11 +103,16 @@ export function drawFaults({ bands, lanes, height }: FaultLanes, endS: number): 
   );
   const rects = placed.map(
     ({ span: { kind, what, fromNs, toNs }, row, x, width }) =>
-      html`<rect class="fault ${kind}" x="${x}" y="${yOf(row)}" width="${width}" height="${BAND}"
+      html`<rect
+        class="fault ${kind}"
+        x="${x}"
+        y="${yOf(row)}"
+        width="${width}"
+        height="${BAND_HEIGHT}"
         ><title>${what} (${secondsOf(fromNs)} to ${secondsOf(toNs)})</title></rect
       >`,
   );
-  // Draw labels last, because a label may extend beyond its band.
+  // Draw labels last, because a label may extend beyond its bar.
   const labels = bands
     .filter(({ name }) => name !== "")
     .map(
@@ -135,15 +145,18 @@ function mergeSpans(spans: readonly FaultSpan[]): FaultSpan[] {
   return [...byTime.values()];
 }
 
-/** Returns a band's label: the affected nodes, or the partition description up to the colon. */
+/**
+ * Returns the label of a fault bar: the affected nodes, or the part of the partition description
+ * before the colon.
+ */
 function shortName({ nodes, what }: FaultSpan): string {
   const name = nodes.length > 0 ? nodes.join(" ") : what.replace(/:.*/s, "");
   return name.length <= NAME_MAX ? name : `${name.slice(0, NAME_MAX - 1)}…`;
 }
 
 /**
- * Positions a label inside its band, or after it if the band is too narrow, within the chart
- * bounds.
+ * Positions a label inside its bar, or to the right if the bar is too narrow. The label always
+ * stays within the chart.
  */
 function nameXOf(from: number, to: number, name: string): number {
   const x = widthOf(name) <= to - from ? from : to;
@@ -151,7 +164,7 @@ function nameXOf(from: number, to: number, name: string): number {
 }
 
 function widthOf(name: string): number {
-  return (name.length + 1) * LETTER;
+  return (name.length + 1) * CHARACTER_WIDTH;
 }
 
 /**

@@ -31,7 +31,7 @@ import { latencyQuantiles, rates, statsByF } from "./series.ts";
 
 const OWN_STYLE = readFileSync(new URL("style.css", import.meta.url), "utf8");
 
-/** Workbench services, whose lanes appear between nodes and clients. */
+/** Built-in services, which the message diagram places between the nodes and the clients. */
 const SERVICES = ["lin-kv", "seq-kv", "lww-kv", "lin-tso"];
 
 export interface PageInput {

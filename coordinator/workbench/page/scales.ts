@@ -1,5 +1,5 @@
 /**
- * Chart dimensions and axis scales. Elements above the plot, such as fault lanes, have negative y
+ * Chart dimensions and axis scales. Elements above the plot, such as fault bars, have negative y
  * coordinates.
  *
  * @module
@@ -14,10 +14,10 @@ export const TOP = 8;
 export const PLOT_BOTTOM = 228;
 
 /** Height of the separate row for zero, which a log scale cannot represent. */
-const ZERO_ROW = 26;
+const ZERO_ROW_HEIGHT = 26;
 
 /** Axes that span at most this many powers of ten also get ticks at 2 and 5 times each power. */
-const DECADES_FEW = 2;
+const MINOR_TICK_DECADES_MAX = 2;
 
 export interface Tick {
   readonly value: number;
@@ -50,17 +50,17 @@ export function linearScale(values: readonly number[]): Scale {
 export function logScale(values: readonly number[]): Scale {
   const positive = values.filter((value) => value > 0);
   const hasZeros = positive.length < values.length;
-  const bottom = hasZeros ? PLOT_BOTTOM - ZERO_ROW : PLOT_BOTTOM;
+  const bottom = hasZeros ? PLOT_BOTTOM - ZERO_ROW_HEIGHT : PLOT_BOTTOM;
   const low = positive.length === 0 ? 0 : Math.floor(Math.log10(smallest(positive)));
   const high =
     positive.length === 0 ? 1 : Math.max(low + 1, Math.ceil(Math.log10(largest(positive))));
   const toY = (value: number): number =>
     value > 0
       ? bottom - ((Math.log10(value) - low) / (high - low)) * (bottom - TOP)
-      : PLOT_BOTTOM - ZERO_ROW / 3;
+      : PLOT_BOTTOM - ZERO_ROW_HEIGHT / 3;
   const powers = range(low, high, 1).map((exponent) => 10 ** exponent);
   const steps =
-    high - low > DECADES_FEW
+    high - low > MINOR_TICK_DECADES_MAX
       ? powers
       : powers.flatMap((power) =>
           [1, 2, 5].map((factor) => factor * power).filter((value) => value <= 10 ** high),

@@ -7,8 +7,8 @@ import type { Completion, Operation } from "../checkers/history.ts";
 import { type Quantiles, quantiles } from "../checkers/latency.ts";
 
 /**
- * Target number of windows per chart: enough to resolve a fault of a few seconds, with several
- * operations per window.
+ * Target number of time windows per chart. Windows should be short enough to show a fault that
+ * lasts a few seconds, but long enough to contain several operations.
  */
 const WINDOWS = 60;
 
@@ -32,8 +32,8 @@ export function windowS(endS: number): number {
 }
 
 /**
- * Returns completions per second, with one series per function and completion type, such as
- * `read ok`.
+ * Returns completed operations per second, with one series for each combination of operation type
+ * and outcome, such as `read ok`.
  */
 export function rates(operations: readonly Operation[], endS: number): SeriesLine[] {
   const width = windowS(endS);
@@ -75,7 +75,7 @@ export function latencyQuantiles(operations: readonly Operation[], endS: number)
   }));
 }
 
-/** Statistics for one operation function. Quantiles cover only successful operations. */
+/** Statistics for one operation type. The latency quantiles cover only successful operations. */
 export interface FStats {
   readonly f: string;
   readonly counts: Readonly<Record<Completion, number>>;

@@ -25,11 +25,14 @@ const TEXT = "text/plain; charset=utf-8";
 const HTML = "text/html; charset=utf-8";
 
 const BASE_POLICY = "default-src 'none'; base-uri 'none'; frame-ancestors 'none'";
-/** Policy for index pages: allows their style sheet and filter form, but no scripts. */
+/**
+ * Content Security Policy for index pages. It allows their style sheet and filter form, but no
+ * scripts.
+ */
 const INDEX_POLICY = `${BASE_POLICY}; form-action 'self'; style-src '${hash(STYLE)}'`;
 /**
- * results.html restricts scripts by hash in its own policy. This policy sandboxes it from the other
- * pages.
+ * Content Security Policy that isolates results.html from the other pages. The page's own policy
+ * further restricts scripts by hash.
  */
 const RESULTS_POLICY = `${BASE_POLICY}; form-action 'none'; script-src 'unsafe-inline'; style-src 'unsafe-inline'; sandbox allow-scripts`;
 const FILE_POLICY = `${BASE_POLICY}; form-action 'none'; sandbox`;

@@ -17,9 +17,9 @@ export interface FaultSpan {
 }
 
 /**
- * Returns fault spans ordered by start time. A nemesis partition lasts until it is replaced or
- * healed, a rule's partition until the rule ends, and a kill until the restart. Faults that never
- * end last until `endedNs`.
+ * Returns the time span of each fault, ordered by start time. A partition from `--nemesis` lasts
+ * until it is replaced or healed, and a partition from a fault plan lasts until its rule ends. A
+ * kill lasts until the node restarts. Faults that never end last until `endedNs`.
  */
 export function faultSpans(faultEvents: readonly FaultEvent[], endedNs: number): FaultSpan[] {
   const spans: FaultSpan[] = [];

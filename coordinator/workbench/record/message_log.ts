@@ -46,7 +46,10 @@ export class MessageLog implements NetworkJournal {
     this.#write(`${head(envelope, atNs, "lost")},"reason":"${reason}"}\n`);
   }
 
-  /** Repeats the message body, because the original may already have been delivered or dropped. */
+  /**
+   * Logs a duplicate with its full body, because the original message may already have been
+   * delivered or dropped.
+   */
   duplicated(envelope: Envelope, atNs: number): void {
     this.#write(`${head(envelope, atNs, "duplicated")},"message":${textOf(envelope)}}\n`);
   }

@@ -60,7 +60,10 @@ export interface RunRecord {
   readonly crashes: readonly Crash[];
   readonly badOutput: readonly BadOutput[];
   readonly badResponses: readonly BadResponse[];
-  /** The first late response from each node generation. */
+  /**
+   * Responses sent after their client had closed. Only the first is recorded each time a node
+   * starts.
+   */
   readonly lateResponses: readonly LateResponse[];
   readonly endedNs: number;
   /** Reason the run was aborted, such as a node failing to start or {@linkcode INTERRUPTED}. */

@@ -13,7 +13,7 @@ const RECEIVED = 2;
 const DUPLICATED = 3;
 const LOST: Readonly<Record<EnvelopeLossReason, number>> = { loss: 4, cut: 5, down: 6, gone: 7 };
 
-/** Times are hashed in microseconds, so about an hour fits in 32 bits. */
+/** Times are converted to microseconds before hashing, so that about an hour fits in 32 bits. */
 const NS_PER_US = 1000;
 
 export class TraceJournal implements NetworkJournal {

@@ -1,6 +1,6 @@
 /**
- * Explains an incorrect final counter read: lists each node's acknowledged additions and reads, and
- * any additions or messages that match the discrepancy.
+ * Explains why the final value of a counter is wrong. Lists each node's acknowledged additions and
+ * reads, and any additions or messages whose value matches the discrepancy.
  *
  * @module
  */
@@ -24,7 +24,7 @@ export interface CounterContext {
   readonly read: Operation;
   readonly record: RunRecord;
   readonly operations: readonly Operation[];
-  /** Message lookup. If omitted, messages are not searched. */
+  /** Finds the messages that contain a value. If omitted, messages are not searched. */
   readonly messages?: (value: Json) => Iterable<MessageEvent>;
 }
 
@@ -53,7 +53,8 @@ export function counterLines(context: CounterContext): string[] {
       `indeterminate additions that may have been applied: ${formatList(indeterminate.map(formatAddition))}`,
     );
   if (reads.length > 0) lines.push(`other final reads: ${formatList(reads.toSorted())}`);
-  // Indeterminate additions allow many sums, so there is no single discrepancy to explain.
+  // If some additions have an unknown outcome, several totals are valid, so there is no single
+  // discrepancy to explain.
   if (indeterminate.length === 0) lines.push(...suspects(context, acknowledged));
   const fromNs = adds[0]?.invokedNs ?? read.invokedNs;
   const nodes = [...new Set([...adds, read].map(nodeOf))];

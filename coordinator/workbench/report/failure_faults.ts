@@ -8,7 +8,7 @@ import { type FaultSpan, faultSpans } from "../record/fault_spans.ts";
 import type { RunRecord } from "../record/record.ts";
 import { secondsOf } from "../clock/clock.ts";
 
-/** Faults listed in full; further ones are only counted. */
+/** Maximum number of faults to describe. Any others are only counted. */
 const FAULTS_SHOWN = 4;
 
 /** An inclusive time range. */
@@ -29,7 +29,8 @@ export function findKill(
 }
 
 /**
- * Returns at most one line, such as `meanwhile: n0 was killed at 3.200 s, restarted at 4.100 s`.
+ * Describes the faults that affected the given nodes in at most one line, such as `meanwhile: n0
+ * was killed at 3.200 s, restarted at 4.100 s`.
  */
 export function concurrentFaultLines(
   nodes: readonly string[],
@@ -54,7 +55,7 @@ export function concurrentFaultLines(
 }
 
 function affects({ kind, nodes: targets, event: { cuts } }: FaultSpan, nodes: readonly string[]) {
-  // A rule's partition may change over time, so assume that it affects every node.
+  // A partition from a fault plan may change over time, so assume that it affects every node.
   if (kind === "cut") return cuts === undefined || cuts.flat().some((node) => nodes.includes(node));
   return targets.some((node) => nodes.includes(node));
 }

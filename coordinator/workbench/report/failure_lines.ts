@@ -1,6 +1,7 @@
 /**
  * Builds the test report: the verdict, then problems with their evidence, then summary metrics.
- * Each line is plain text with a tone, so that the terminal and the HTML page can share it.
+ * Each line is plain text with a style tag, so that both the terminal and the HTML page can render
+ * it.
  *
  * @module
  */
@@ -31,7 +32,9 @@ export interface ReportLine {
 export type MessageLookup = (value: Json) => Iterable<MessageEvent>;
 
 export interface ReportOptions {
-  /** Message lookup. If omitted, values are not traced through the network. */
+  /**
+   * Finds the messages that contain a value. If omitted, values are not traced through the network.
+   */
   readonly messages?: MessageLookup;
   /** Directory containing the run's files. */
   readonly directory?: string;
@@ -55,7 +58,7 @@ export function reportLines(outcome: TestOutcome, options: ReportOptions = {}): 
     lines.push(...descriptionLines(problem).map((text) => ({ text, tone })));
     const details = detailsOf(problem, { ...outcome, operations }, options.messages);
     const detailLines = details.map((text): ReportLine => ({ text: `    ${text}`, tone: "plain" }));
-    // Several problems may point to the same single operation. Show it once.
+    // Several problems may refer to the same operation. Show that operation only once.
     const isKnown =
       detailLines.length === 1 && lines.some(({ text }) => text === detailLines[0]!.text);
     if (!isKnown) lines.push(...detailLines);
@@ -195,7 +198,8 @@ function diagramLines(
 ): string[] {
   const isTransactional = record.plan.workload.startsWith("txn-");
   const entries = involved.map((operation) => {
-    // Descriptions name transactions T0, T1 and so on, in invocation order.
+    // Use the same transaction names as the problem description: T0, T1 and so on, in invocation
+    // order.
     const name = isTransactional ? `T${operations.indexOf(operation)}` : operation.f;
     return { operation, text: `${name} ${valueOf(operation)}${outcomeSuffix(operation)}` };
   });

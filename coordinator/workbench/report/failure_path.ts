@@ -43,8 +43,8 @@ export interface Loss {
 
 export interface ValuePath {
   /**
-   * First receipts in time order, starting with nodes that got the value from a client. May include
-   * services.
+   * The first time that each node or service received the value, in chronological order. Nodes that
+   * received it from a client come first.
    */
   readonly learned: readonly Receipt[];
   readonly legs: readonly LinkTraffic[];
@@ -68,7 +68,7 @@ export function pathOf(value: Json, messages: Iterable<MessageEvent>): ValuePath
   for (;;) {
     const path = trace(events, excluded);
     if ("learned" in path) return { ...path, isTruncated };
-    // Each iteration excludes at least one location, so the loop terminates.
+    // Each iteration excludes at least one more message field, so the loop terminates.
     for (const location of path.excluded) excluded.add(location);
   }
 }
@@ -118,7 +118,7 @@ function findLocations(target: number | string, { src, body }: MessageEvent): st
   return [...locations];
 }
 
-/** Pseudo-location for client requests, which may introduce any value. */
+/** Placeholder field path for client requests, which may introduce any value. */
 const FROM_CLIENT = "";
 
 function search(
@@ -145,8 +145,8 @@ function search(
 const NUMBER = /^-?\d+$/;
 
 /**
- * Compares by identity. Serializes arrays and objects only if the target is one, since node data
- * may be arbitrarily deep.
+ * Compares a value with the target's canonical form. Arrays and objects are serialized only if the
+ * target is also an array or object, because data from nodes may be nested arbitrarily deeply.
  */
 function isSame(value: Json, target: number | string): boolean {
   if (typeof target === "number" || typeof value === "number") return value === target;
@@ -164,8 +164,8 @@ function trace(events: readonly CarrierEvent[], excluded: ReadonlySet<string>): 
   for (const { src, dest, event, atNs, reason, locations } of events) {
     const candidates = locations.filter((location) => !excluded.has(location));
     if (candidates.length === 0) continue;
-    const knows = isClient(src) || learned.has(src);
-    if (!knows) return { excluded: candidates };
+    const senderHasValue = isClient(src) || learned.has(src);
+    if (!senderHasValue) return { excluded: candidates };
     if (event === "received") {
       const before = learned.get(dest);
       if (before === undefined)
@@ -174,11 +174,11 @@ function trace(events: readonly CarrierEvent[], excluded: ReadonlySet<string>): 
     }
     if (isClient(src)) continue;
     const name = stringifyJson([src, dest]);
-    const leg = legs.get(name) ?? { from: src, to: dest, sent: 0, received: 0, lost: [] };
-    legs.set(name, leg);
-    if (event === "received") leg.received += 1;
-    else if (event !== "lost") leg.sent += 1;
-    else if (reason !== undefined) recordLoss(leg.lost, reason, atNs);
+    const traffic = legs.get(name) ?? { from: src, to: dest, sent: 0, received: 0, lost: [] };
+    legs.set(name, traffic);
+    if (event === "received") traffic.received += 1;
+    else if (event !== "lost") traffic.sent += 1;
+    else if (reason !== undefined) recordLoss(traffic.lost, reason, atNs);
   }
   return { learned: [...learned.values()], legs: [...legs.values()] };
 }

@@ -26,7 +26,10 @@ export interface PathContext {
   readonly operations: readonly Operation[];
 }
 
-/** Describes a value's path. Returns no lines if no client request contained the value. */
+/**
+ * Describes how a value traveled through the cluster. Returns no lines if no client request
+ * contained the value.
+ */
 export function pathLines(context: PathContext): string[] {
   const { path, record } = context;
   const { learned, legs } = path;
@@ -67,7 +70,7 @@ function missingNodeLines(missing: readonly string[], { path, record }: PathCont
     const attempts = path.legs.filter(({ to }) => to === node);
     const descriptions = attempts
       .slice(0, SENDERS_MAX)
-      .map((leg) => formatAttempt(leg, record.faultEvents));
+      .map((traffic) => formatAttempt(traffic, record.faultEvents));
     const reason = descriptions.join("; ");
     byReason.set(reason, [...(byReason.get(reason) ?? []), node]);
   }
@@ -119,12 +122,12 @@ function lastReads({ value, path, record, operations }: PathContext): string[] {
     last.set(node, operation);
   }
   const identity = identityOf(value);
-  const lacking = [...last].filter(
+  const readsWithoutValue = [...last].filter(
     ([, read]) => isList(read.value) && !read.value.some((each) => identityOf(each) === identity),
   );
-  if (lacking.length === 0) return [];
+  if (readsWithoutValue.length === 0) return [];
   const killed: string[] = [];
-  const descriptions = lacking.map(([node, { invokedNs }]) => {
+  const descriptions = readsWithoutValue.map(([node, { invokedNs }]) => {
     const { arrivalsNs = [] } = path.learned.find((each) => each.node === node) ?? {};
     const receivedNs = arrivalsNs.findLast((atNs) => atNs <= invokedNs);
     if (receivedNs === undefined) return `${node} (${secondsOf(invokedNs)})`;

@@ -72,28 +72,28 @@ function barsOf(entries: readonly DiagramEntry[], textMax: number): Bar[] {
   const ends = new Map<number, number>();
   for (const [index, { operation }] of entries.entries())
     if (isClosed(operation)) ends.set(operation.completedAt, index);
-  const begins: number[] = [];
-  const closes: number[] = [];
+  const startColumns: number[] = [];
+  const endColumns: number[] = [];
   let column = 0;
   for (const moment of [...starts.keys(), ...ends.keys()].toSorted((a, b) => a - b)) {
     const starting = starts.get(moment);
     if (starting !== undefined) {
-      begins[starting] = column++;
+      startColumns[starting] = column++;
       continue;
     }
     const ending = ends.get(moment)!;
-    column = Math.max(column, begins[ending]! + texts[ending]!.length + 1);
-    closes[ending] = column++;
+    column = Math.max(column, startColumns[ending]! + texts[ending]!.length + 1);
+    endColumns[ending] = column++;
   }
   return entries.map(({ operation }, index) => {
-    const from = begins[index]!;
+    const from = startColumns[index]!;
     const text = texts[index]!;
     // An indeterminate operation may take effect at any later time.
-    if (closes[index] === undefined) {
+    if (endColumns[index] === undefined) {
       const open = `|${text}`.padEnd(column - from, "-");
       return { operation, from, text: `${open}…` };
     }
-    const width = closes[index] - from - 1;
+    const width = endColumns[index] - from - 1;
     const before = Math.floor((width - text.length) / 2);
     const inside = `${"-".repeat(before)}${text}`.padEnd(width, "-");
     return { operation, from, text: `|${inside}|` };

@@ -15,7 +15,7 @@ import { formatThousands, percent } from "../../../robots/engine/format.ts";
 
 /** Maximum number of operation types whose latencies are shown. */
 const LATENCIES_SHOWN = 5;
-/** Maximum number of met expectations shown. */
+/** Maximum number of satisfied `--expect` thresholds to show. */
 const EXPECTATIONS_SHOWN = 6;
 
 /**
@@ -62,7 +62,10 @@ function latency({ latencies }: TestOutcome): string | undefined {
   return `${parts.join(", ")} ms (median / p99 / max)`;
 }
 
-/** Summarizes the outcomes of a set workload's elements. */
+/**
+ * Summarizes how many elements of a set workload were stable, lost, stale, never read or
+ * duplicated.
+ */
 function elements({ workload: { results } }: TestOutcome): string | undefined {
   const counts = ["stable", "lost", "stale", "never-read", "duplicated"].map((status) => {
     const count = isRecord(results) ? results[`${status}-count`] : undefined;
@@ -113,7 +116,10 @@ function faults({ record: { plan, faultEvents, idleRules } }: TestOutcome): stri
   return parts.length === 0 ? undefined : parts.join(", ");
 }
 
-/** Returns the requested nemesis faults that have no event within the time limit. */
+/**
+ * Returns the fault types that were requested with `--nemesis` but are not scheduled to occur
+ * before the time limit.
+ */
 function unscheduledFaults(plan: TestPlan): NemesisKind[] {
   const planned = new Set(nemesisSchedule(plan).map(({ f }) => f));
   return plan.nemesis.faults.filter((kind) => !planned.has(FAULT_OF[kind]));

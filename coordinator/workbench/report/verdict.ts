@@ -69,8 +69,9 @@ export function checkRun(
     problems.push(problem(INTERRUPTED, "the test was interrupted"));
   } else {
     verdicts.push(checked.valid);
-    // If the checker found no violation, list `never-ok` first, since it explains an inconclusive
-    // result. An aborted run with no history needs no checker output.
+    // If the checker found no violation, first list the operation types that never succeeded, since
+    // they explain an inconclusive result. Skip the checker's output if the run was aborted before
+    // any operation.
     if (checked.valid !== false) problems.push(...never.splice(0));
     if (isComplete || history.length > 0) problems.push(...checked.problems);
   }
@@ -78,12 +79,17 @@ export function checkRun(
   if (isComplete) {
     verdicts.push(measured.availability.valid, measured.stats.valid);
     verdicts.push(...expectations.map(({ met }) => met));
-    problems.push(...unavailable(record, measured.availability), ...never, ...unmet(expectations));
+    problems.push(
+      ...availabilityProblems(record, measured.availability),
+      ...never,
+      ...expectationProblems(expectations),
+    );
   }
   const valid = worst(verdicts);
-  // List these early because they usually cause the other client-visible problems.
+  // List late and malformed responses near the top, because they usually cause the other problems
+  // that clients see.
   if (valid !== true)
-    problems.splice(nodeProblemCount, 0, ...unread(record), ...badResponses(record));
+    problems.splice(nodeProblemCount, 0, ...lateResponseProblems(record), ...badResponses(record));
   const outcome = {
     valid,
     record,
@@ -99,8 +105,8 @@ export function checkRun(
 }
 
 /**
- * Compat mode counts operations that cannot succeed, such as `crash`, as Maelstrom does. Strict
- * mode excludes them.
+ * Computes availability. Like Maelstrom, compat mode includes operations that can never succeed,
+ * such as `crash`. Strict mode excludes them.
  */
 function availabilityOf(
   { plan, history }: RunRecord,
@@ -152,17 +158,17 @@ function badResponses({ badResponses: all }: RunRecord): Anomaly[] {
 }
 
 /**
- * Reports late responses under `maelstrom` delivery. With `exact` delivery they appear only in the
- * summary.
+ * Reports late responses as problems when `--delivery maelstrom` is used. With `--delivery exact`,
+ * they appear only in the summary.
  */
-function unread({ plan, lateResponses }: RunRecord): Anomaly[] {
+function lateResponseProblems({ plan, lateResponses }: RunRecord): Anomaly[] {
   if (plan.delivery !== "maelstrom") return [];
   return lateResponses
     .slice(0, PROBLEMS_MAX)
     .map((late) => problem("unread", formatLateResponse(late)));
 }
 
-function unavailable({ plan }: RunRecord, result: AvailabilityResult): Anomaly[] {
+function availabilityProblems({ plan }: RunRecord, result: AvailabilityResult): Anomaly[] {
   const { valid, okCount, invokedCount, notOk } = result;
   if (valid === true) return [];
   const required =
@@ -204,7 +210,7 @@ function summarizeErrors(history: readonly HistoryEvent[], f: string): string | 
   return reported.map(([description, count]) => `${count} ended with ${description}`).join(", ");
 }
 
-function unmet(expectations: readonly ExpectationResult[]): Anomaly[] {
+function expectationProblems(expectations: readonly ExpectationResult[]): Anomaly[] {
   return expectations
     .filter(({ met }) => !met)
     .map(({ expectation, actual }) => {

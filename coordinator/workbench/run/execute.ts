@@ -28,19 +28,22 @@ import { attachServices } from "../services/services.ts";
 import { Clients } from "../clients/clients.ts";
 import type { Workload } from "../workload.ts";
 
-/** Delay between healing and the final reads, the same as Maelstrom's. */
+/** Delay between the end of all faults and the final reads. Maelstrom uses the same value. */
 export const RECOVERY_MS = 10_000;
 
 /** Time limit for the final reads. */
-const FINAL_MS_MAX = 10_000;
+const FINAL_READS_TIMEOUT_MS = 10_000;
 
 /** Maximum number of characters quoted from a message. */
 const QUOTED_MAX = 120;
 
-/** Maximum number of reports retained per type. */
+/** Maximum number of node error reports of each type to retain. */
 const REPORTS_MAX = 1000;
 
-/** Messages per second that count as a flood, about 2,000 times what a challenge allows. */
+/**
+ * Number of messages per second at which the run is aborted. This is about 2,000 times the rate
+ * that the Gossip Glomers challenges allow.
+ */
 const FLOOD_MESSAGES = 1_000_000;
 
 /**
@@ -220,12 +223,13 @@ class TestRun {
       ...plannedEvents(plan, this.#network.faults),
       ...(script === undefined ? nemesisSchedule(plan) : []),
     ];
-    // Schedule times are relative to the main phase, whereas script times are absolute.
+    // Generated fault times are relative to the start of the main phase, whereas replayed times are
+    // already absolute.
     const faultEvents = scheduled.map((event) => ({ ...event, atNs: event.atNs + startNs }));
     const cancels = [...faultEvents, ...(script?.faultEvents ?? [])].map((event) =>
       clock.at(event.atNs, () => this.#inject(event)),
     );
-    // Heal at the time limit so that pending operations can still complete.
+    // End the faults at the time limit so that pending operations can still complete.
     const finish = (): void => {
       for (const cancel of cancels) cancel();
       this.#phase?.end();
@@ -263,7 +267,7 @@ class TestRun {
       seed: plan.seed,
     });
     const phase = this.#phase;
-    const cancel = clock.at(clock.nowNs() + FINAL_MS_MAX * NS_PER_MS, () => phase.end());
+    const cancel = clock.at(clock.nowNs() + FINAL_READS_TIMEOUT_MS * NS_PER_MS, () => phase.end());
     await phase.finished;
     cancel();
     this.#phase = undefined;

@@ -26,7 +26,7 @@ import { workloadOf } from "../workloads/registry.ts";
 /** Result of running a test. */
 export interface TestResult {
   readonly outcome: TestOutcome;
-  /** Script that replays the run. */
+  /** Recorded operations and faults, which can be used to replay the run. */
   readonly script: Script;
   /** Trace hash, which is equal for identical runs. */
   readonly trace: string;

@@ -23,7 +23,10 @@ import type { Script } from "./execute.ts";
 import type { TestPlan } from "../plan.ts";
 import { type TestResult, testInVirtualTime } from "./run_test.ts";
 
-/** Maximum number of runs per shrink, about ten seconds of work for a 20-second test. */
+/**
+ * Maximum number of runs spent shrinking one failure. This takes about ten seconds for a 20-second
+ * test.
+ */
 const TRIALS_MAX = 400;
 
 /** Inputs needed to reproduce a failure. */
@@ -55,7 +58,7 @@ export async function shrink(
   { program, ...options }: CaseShrinkOptions,
 ): Promise<ShrunkCase> {
   const { plan } = failed.outcome.record;
-  // Disable the nemesis, since its events are already in the script.
+  // Disable random faults, since the recorded script already contains them.
   const nemesis = { ...plan.nemesis, faults: [] };
   const original: TestCase = { plan: { ...plan, nemesis }, script: failed.script };
   const limits = { attemptsMax: TRIALS_MAX, ...options };
@@ -82,7 +85,8 @@ function* trialsFrom(best: () => FailedCase): Trials<TestCase> {
     minimize(best().case.script.faultEvents, (faultEvents) => [withScript({ faultEvents })]);
   yield* endEarlier(best);
   yield* minimize(rulesOf(), (rules) => [withRules(rules)]);
-  // Simplify the rules first so that they still affect whichever operations remain.
+  // Simplify the fault rules before removing operations, so that the rules still affect the
+  // operations that remain.
   yield* simplerRules(rulesOf, () => best().case.plan.timeLimitMs, withRules);
   yield* fewerFaults();
   yield* minimize(best().case.script.operations, (operations) => [withScript({ operations })]);

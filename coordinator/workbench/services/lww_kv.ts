@@ -19,7 +19,7 @@ import type { Json } from "../checkers/history.ts";
 import { type Key, keyValueRequest } from "./key_value_request.ts";
 import type { Service } from "./service.ts";
 
-/** Matches Maelstrom's implementation. */
+/** Default number of replicas, the same as in Maelstrom's implementation. */
 const REPLICAS = 2;
 
 interface Entry {
@@ -84,7 +84,8 @@ function merge(from: Replica, to: Replica): void {
   for (const key of differing) {
     const remote = from.entries.get(key);
     const local = to.entries.get(key);
-    // If the receiver is ahead, leave the key marked for a merge in the opposite direction.
+    // If the target replica has the newer entry, keep the key marked as differing so that a merge
+    // in the opposite direction copies it.
     if (remote === undefined || (local !== undefined && local.at > remote.at)) continue;
     if (local !== remote) {
       to.entries.set(key, remote);

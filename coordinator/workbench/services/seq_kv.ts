@@ -22,7 +22,10 @@ import { same } from "../checkers/json_values.ts";
 import { type Key, keyValueRequest } from "./key_value_request.ts";
 import type { Service } from "./service.ts";
 
-/** Number of readable states, including the newest, as in Maelstrom. */
+/**
+ * Number of recent states that a read may observe, including the newest. Maelstrom uses the same
+ * value.
+ */
 export const STATES_KEPT = 32;
 
 /** Maximum number of tracked clients. Bounds memory use if nodes invent sender names. */
@@ -70,7 +73,8 @@ export class SeqKv implements Service {
   }
 
   #valueIn(state: number, key: Key): Json | undefined {
-    // The key's first change after `state` recorded the value it had in that state.
+    // The undo record of the key's first change after `state` holds the value that the key had in
+    // that state.
     for (let n = state + 1; n <= this.#newest; n++) {
       const change = this.#changes[n % STATES_KEPT]!;
       if (change.key === key) return change.before;

@@ -48,7 +48,8 @@ function counterOf(
     newClient: () => CLIENT,
     source,
     finalSource: () => oncePerThread(FINAL_READ),
-    // As in Maelstrom, even a timed-out read is indeterminate and ends its process.
+    // As in Maelstrom, even a read is recorded as indeterminate if it times out, and its client
+    // process is replaced.
     idempotent: [],
     check: (history) => runChecker(() => checkHistory(history, judgement)),
   };

@@ -13,7 +13,7 @@ import { anything, validateResponse, list, pair, record, integer } from "./respo
 import { raise } from "./kafka_offsets.ts";
 import { quote } from "../../../robots/engine/format.ts";
 
-/** Hint that makes `assign` seek to the start of every key. */
+/** Hint that makes `assign` seek to the start of each key's log. */
 export const FROM_THE_BEGINNING = "from the beginning";
 
 /**
@@ -83,8 +83,8 @@ export class LogClient implements Client {
         (greatest, [offset]) => greater(greatest, offset),
         -1,
       );
-      // As in Maelstrom, keys that were returned without being requested are also polled from now
-      // on.
+      // As in Maelstrom, if the node returns a key that was not requested, include that key in
+      // future polls.
       this.#next.set(key, greater(this.#next.get(key) ?? 0, successor(last)));
       if (messages.length === 0) continue;
       raise(this.#known, key, last);

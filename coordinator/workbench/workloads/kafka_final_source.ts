@@ -20,7 +20,10 @@ const POLL_INTERVAL_NS = 200 * NS_PER_MS;
 
 /** Polling state of one thread. */
 interface Progress {
-  /** The process that was assigned all keys. A new process needs a new assignment. */
+  /**
+   * The client process to which all keys were assigned. If the process is replaced, the keys must
+   * be assigned again.
+   */
   process: number | undefined;
   listed: boolean;
   /** Highest offset seen per key. */

@@ -1,6 +1,6 @@
 /**
- * Measures poll lag: how long the first message that a poll did not reach had been known to exist.
- * Lag is reported but does not affect the verdict.
+ * Measures consumer lag, which is the age of the oldest known message beyond the offset that a poll
+ * reached. Lag is reported but does not affect the verdict.
  *
  * @module
  */

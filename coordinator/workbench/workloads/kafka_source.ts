@@ -16,18 +16,21 @@ import type { ClientOffsets } from "./kafka_offsets.ts";
 import { TransactionGenerator } from "./transactions.ts";
 import type { MicroOperation } from "./transactions.ts";
 
-/** Mean number of operations per `assign`. */
+/** Mean number of operations between two `assign` operations. */
 const OPERATIONS_PER_ASSIGN = 64;
 
-/** One in this many assignments also includes all keys with unpolled messages. */
+/**
+ * On average, one in this many `assign` operations also includes every key that has unpolled
+ * messages.
+ */
 const ASSIGNS_PER_CATCH_UP = 3;
 
 /** Mean time between crashes of each client. */
 const CRASH_INTERVAL_NS = 30 * NS_PER_S;
 
 /**
- * Strict mode only: mean number of operations per `list_committed_offsets`, and the maximum keys
- * listed.
+ * Mean number of operations between two `list_committed_offsets` requests, which are generated only
+ * in strict mode.
  */
 const OPERATIONS_PER_LISTING = 64;
 const LISTED_KEYS_MAX = 32;
@@ -44,7 +47,7 @@ export class LogSource implements OperationGenerator {
   readonly #strict: boolean;
   readonly #concurrency: number;
   readonly #generator: TransactionGenerator;
-  /** A generated micro-operation that has not been used yet. */
+  /** A transaction step that has been generated but not yet used. */
   #lookahead: MicroOperation | undefined;
   #crashDueNs: number | undefined;
   readonly #known: ClientOffsets;

@@ -91,8 +91,8 @@ function problemOf(
 }
 
 /**
- * Converts an anomaly for results.json. `unseen` has its own format, limited to the messages that
- * the checker reports.
+ * Converts an anomaly to its results.json format. The `unseen` anomaly has a special format, which
+ * includes only the messages that the checker reports.
  */
 function anomalyToJson(
   name: string,

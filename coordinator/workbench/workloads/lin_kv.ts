@@ -54,7 +54,7 @@ const VALUES = 5;
  */
 const PROCESSES_PER_KEY_MAX = 20;
 
-/** Threads that share one key at a time. */
+/** A group of client threads that all operate on the same key. */
 interface Group {
   readonly size: number;
   key: number;
@@ -62,8 +62,9 @@ interface Group {
 }
 
 /**
- * Follows jepsen.tests.linearizable-register: groups of two threads per node share a key. The first
- * half reads, and the second half performs writes and cas. Threads in an incomplete group do both.
+ * Generates operations like jepsen.tests.linearizable-register. Each key is shared by a group with
+ * two threads per node. Half of the threads read, and the other half write and compare-and-set.
+ * Threads in an incomplete group perform all three operations.
  */
 class RegisterSource implements OperationGenerator {
   readonly #nodes: number;
@@ -95,8 +96,8 @@ class RegisterSource implements OperationGenerator {
   }
 
   /**
-   * Adds a process to the group, moving to a new key at the process limit. The limit always allows
-   * for replacement processes.
+   * Adds a client process to the group, and switches to a new key once too many processes have used
+   * the current one. The limit always leaves room to replace processes that time out.
    */
   #admit(client: number, group: Group): void {
     const { processes, size } = group;

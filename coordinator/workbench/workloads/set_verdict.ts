@@ -40,7 +40,8 @@ function resultsOf(
   judgement: CheckMode,
 ): Json {
   const { stableLatencies, lostLatencies, breaches } = result;
-  // Jepsen never reports duplicates, because its checker tests for a count below one.
+  // Report duplicates only in strict mode. Jepsen never reports them, because its checker looks for
+  // counts below one rather than above one.
   const duplicated = judgement === "strict" ? result.duplicated : [];
   return {
     "valid?": result.valid,
@@ -92,7 +93,8 @@ function lostOf(history: readonly HistoryEvent[], result: SetFullResult): Anomal
   const finals = operationsOf(history).filter(({ final, type }) => final && type === "ok");
   const all = result.worstLost.slice(0, PROBLEMS_MAX).map((timeline) => {
     const { element, addedAt, knownAt, lastPresentAt, lastAbsentAt } = timeline;
-    // By definition, a lost element was known and then missing from a read.
+    // By definition, a lost element was first acknowledged or read, and was then missing from a
+    // later read.
     const known = history[knownAt!]!.f === "read" ? "first read by" : "acknowledged to";
     const seen =
       lastPresentAt === undefined

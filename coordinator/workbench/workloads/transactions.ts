@@ -28,10 +28,13 @@ import type { SchemaViolation, ResponseSchema } from "./response_schema.ts";
 import { limitProblems } from "./verdicts.ts";
 import { quote } from "../../../robots/engine/format.ts";
 
-/** Name of the workload's write micro-operation. */
+/** Name of the write step in the workload's transactions. */
 export type WriteName = "append" | "w";
 
-/** A micro-operation: `["r", key, null]`, or a write of a value that is unique for its key. */
+/**
+ * One step of a transaction: either a read, `["r", key, null]`, or a write of a value that is
+ * unique for its key.
+ */
 export type MicroOperation = readonly ["r", number, null] | readonly [WriteName, number, number];
 
 /** Default number of active keys, as in Elle. */
@@ -73,7 +76,7 @@ export class TransactionGenerator {
     const reads = random() < 1 / 2;
     let at = this.#sampleKeyIndex(random);
     if (reads) return ["r", this.#keys[at]!, null];
-    // Replace an exhausted key and sample again. Only writes count toward the limit.
+    // If the key has reached its write limit, replace it with a new key and sample again.
     while (this.#written[at]! >= this.#limits.maxWritesPerKey) {
       this.#keys[at] = this.#nextKey++;
       this.#written[at] = 0;
@@ -159,8 +162,9 @@ function stepSchema(write: WriteName, read: ReadSchema): ResponseSchema {
 }
 
 /**
- * Adds a problem to a non-valid result if a response's steps differ from the request. Compat mode
- * accepts such responses, but they often explain an inconclusive verdict.
+ * Adds a problem to an invalid or unknown result if the transaction steps in a response differ from
+ * those requested. Compat mode accepts such responses, but they often explain an inconclusive
+ * verdict.
  */
 export function withStepMismatch(
   result: WorkloadResult,

@@ -60,7 +60,8 @@ function problemOf(
   return {
     anomaly: "duplicated",
     what: `id ${quote(id)} was issued ${count} times, first to ${first}, then to ${second}`,
-    // Limit the list, since a constant ID would appear in every response.
+    // Truncate the list, which would otherwise contain every operation if a node always returns the
+    // same ID.
     events: operations.slice(0, PROBLEMS_MAX),
     value: id,
   };

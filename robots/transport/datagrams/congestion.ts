@@ -35,7 +35,7 @@ const WINDOW_INITIAL = 32;
 const WINDOW_MIN = 16;
 
 /** Factor by which the window is multiplied after a loss. */
-const DECREASE = 0.7;
+const WINDOW_DECREASE_FACTOR = 0.7;
 
 export class CongestionControl {
   readonly #retry: Required<RetryOptions>;
@@ -80,7 +80,7 @@ export class CongestionControl {
 
   /** Shrinks the window after a loss. Call at most once per round trip. */
   shrink(): void {
-    this.#window = Math.max(WINDOW_MIN, this.#window * DECREASE);
+    this.#window = Math.max(WINDOW_MIN, this.#window * WINDOW_DECREASE_FACTOR);
     this.#threshold = this.#window;
   }
 }

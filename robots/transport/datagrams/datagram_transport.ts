@@ -24,7 +24,7 @@ import { type ClusterSecret, Keyring } from "./keyring.ts";
 import type { Link } from "./link.ts";
 import { RETRY_DEFAULTS, type RetryOptions } from "./congestion.ts";
 
-/** A carrier of datagrams between addresses. It may drop, duplicate and reorder them. */
+/** The underlying channel that carries datagrams. It may drop, duplicate and reorder them. */
 export interface DatagramMedium extends Transport {
   /** Address advertised to peers. */
   readonly address: string;
@@ -195,7 +195,7 @@ export class DatagramTransport implements Transport {
     return (this.#closing ??= this.#close());
   }
 
-  /** Handles an incoming datagram and returns the sender's link if it is authenticated. */
+  /** Handles an incoming datagram. If it passes authentication, returns the link to its sender. */
   protected receive(datagram: Uint8Array, address: string): Link | undefined {
     return this.#endpoint.receive(datagram, address);
   }

@@ -15,18 +15,22 @@ import type { Session } from "./session.ts";
 const PEERS_MAX = 2048;
 
 /**
- * Sessions kept per peer. Datagrams of older sessions may still be in flight when a new one starts.
+ * Maximum number of sessions kept per peer. Older sessions are kept because their datagrams may
+ * still be in flight.
  */
 const SESSIONS_PER_PEER_MAX = 3;
 
-/** Number of failed handshake attempts after which senders are released from backpressure. */
+/**
+ * Number of failed handshake attempts after which a peer is considered unreachable and `send()`
+ * stops waiting for it.
+ */
 const UNREACHABLE_AFTER_ATTEMPTS = 3;
 
 /** Identity of a peer that completed a handshake. */
 export interface PeerInfo {
   /** The peer's node ID. */
   readonly id: RobotId;
-  /** Name of the peer's current generation. */
+  /** Name that changes each time the peer restarts. */
   readonly generation: string;
   /** The address the peer responded from. */
   readonly address: string;
@@ -108,7 +112,7 @@ export class Endpoint {
     if (isNewAddress) this.#connect(peer);
   }
 
-  /** Handles an untrusted datagram and returns the sender's link if it is authenticated. */
+  /** Handles an untrusted datagram. If it passes authentication, returns the link to its sender. */
   receive(datagram: Uint8Array, address: string): Link | undefined {
     if (datagram.length > DATAGRAM_BYTES_MAX) return undefined;
     const [session, content] = this.#handshakes.receive(datagram, address) ?? [];
@@ -120,7 +124,7 @@ export class Endpoint {
     return peer.link;
   }
 
-  /** Whether any responsive peer has unacknowledged messages. */
+  /** Whether any message sent to a responsive peer is still unacknowledged. */
   get isBusy(): boolean {
     return [...this.#peers.values()].some(({ link }) => link.isBusy);
   }
@@ -167,7 +171,8 @@ export class Endpoint {
         if (attempts === UNREACHABLE_AFTER_ATTEMPTS) peer.link.markUnreachable();
         if (!isLast) return;
         peer.isConnecting = false;
-        // A failed handshake does not prove that the peer is down: it may not have the new key yet.
+        // A failed handshake does not prove that the peer is down: during key rotation, it may not
+        // have the new key yet.
         const { outgoing } = peer.link;
         const isResponsive = peer.sessions.length > 0 && outgoing.failedAttempts === 0;
         if (!isResponsive) this.#lost(peer.id, outgoing.drop("all"));

@@ -1,7 +1,7 @@
 /**
- * Session establishment. A HELLO always gets a reply but proves nothing, since it may be a replay.
- * The initiator considers the session established on the reply, and the responder on the first data
- * datagram.
+ * Session establishment. A HELLO is always answered, but does not authenticate its sender because
+ * it may be a replay. The initiator considers the session established when the reply arrives; the
+ * responder waits for the first data datagram.
  *
  * @module
  */
@@ -27,17 +27,21 @@ import {
 const HALF_OPEN_MAX = 1024;
 
 /**
- * Limit on pending handshakes beyond which datagrams from unknown senders no longer trigger one.
+ * Once this many handshakes are pending, datagrams from unknown senders no longer start new ones.
  */
 const PENDING_MAX = 256;
 
 /**
- * Copies of a HELLO sent on each retry. Retries are infrequent and small, so redundancy is cheap.
+ * Number of copies of the HELLO message to send on each retry. Retries are infrequent and small, so
+ * the redundancy is cheap.
  */
-const COPIES = 3;
+const HELLO_COPIES = 3;
 
-/** Maximum retry delay for unidentified peers, so that a seed that starts late is found quickly. */
-const SEED_RETRY_MS_MAX = 1000;
+/**
+ * Maximum retry delay when the peer's ID is not known yet. It is short so that a seed peer that
+ * starts late is found quickly.
+ */
+const SEED_RETRY_DELAY_MS_MAX = 1000;
 
 export interface HandshakesOptions {
   readonly self: RobotId;
@@ -57,7 +61,7 @@ export interface ConnectOptions {
   readonly addresses: () => readonly string[];
   /** The peer's ID, if known. */
   readonly to?: RobotId;
-  /** Maximum number of attempts. @default retry.retriesMax + 1 */
+  /** Maximum number of handshake attempts. @default retry.retriesMax + 1 */
   readonly triesMax?: number;
   /** Called after each attempt that times out, with the number of attempts so far. */
   readonly onTimeout?: (tries: number, isLast: boolean) => void;
@@ -104,11 +108,11 @@ export class Handshakes {
       if (tries > 0) onTimeout?.(tries, isLast);
       if (isLast) return;
       for (const address of new Set(addresses())) {
-        for (let copy = 0; copy < (tries === 0 ? 1 : COPIES); copy++) {
+        for (let copy = 0; copy < (tries === 0 ? 1 : HELLO_COPIES); copy++) {
           transmit(sealHello(keys.first, randomBytes(NONCE_BYTES), handshake.local), address, to);
         }
       }
-      const maxDelayMs = to === undefined ? SEED_RETRY_MS_MAX : retry.timeoutMsMax;
+      const maxDelayMs = to === undefined ? SEED_RETRY_DELAY_MS_MAX : retry.timeoutMsMax;
       const delayMs = Math.min(maxDelayMs, retry.firstTimeoutMs * 2 ** tries);
       handshake.cancel = environment.after(delayMs, () => attempt(tries + 1));
     };
@@ -140,7 +144,8 @@ export class Handshakes {
   #open(datagram: Uint8Array, address: string): [Session, Uint8Array] | undefined {
     const session = this.#sessions.get(tokenOf(datagram));
     if (session === undefined || !this.#options.keys.all.includes(session.key)) {
-      // The sender may be using a session from before a restart or key removal, so offer a new one.
+      // The sender may be using a session from before a restart or key removal, so start a new
+      // handshake.
       const addresses = [address];
       const hasCapacity = this.#pending.size < PENDING_MAX;
       if (hasCapacity && !this.isConnecting(address))

@@ -31,7 +31,7 @@ export class Incoming {
    * @returns Whether the segment arrived in order. If not, it should be acknowledged immediately.
    */
   receive(segment: NumberedSegment): boolean {
-    // The sender will not retransmit anything below `first`.
+    // The sender will not retransmit segments with sequence numbers below `first`.
     this.#seen.advanceTo(segment.first);
     const isNext = segment.seq === this.#seen.floor;
     if (!this.#seen.add(segment.seq)) return false;

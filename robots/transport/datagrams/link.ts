@@ -20,15 +20,15 @@ const ACK_SEGMENTS = 8;
 /** Maximum datagrams per burst, to avoid overflowing the receiver's socket buffer. */
 const BURST_MAX = 32;
 
-/** Pause after a burst. */
+/** Delay between two bursts of datagrams. */
 const BURST_PAUSE_MS = 1;
 
-/** Queue size above which senders get backpressure. */
+/** Size of the send queue above which backpressure is applied. */
 const HIGH_WATER_MARK_BYTES = 256 * 1024;
 
 /**
- * Number of unacknowledged transmissions (at least half a second) that marks a peer as
- * unresponsive.
+ * Number of unacknowledged transmissions after which a peer is considered unresponsive. These take
+ * at least half a second.
  */
 const UNRESPONSIVE_AFTER_ATTEMPTS = 5;
 
@@ -139,7 +139,7 @@ export class Link {
     this.#pump();
   }
 
-  /** Whether the peer is responsive and has unacknowledged messages. */
+  /** Whether the peer is responsive but has not acknowledged all messages yet. */
   get isBusy(): boolean {
     return !this.outgoing.isEmpty && !this.#isUnresponsive;
   }
@@ -182,7 +182,7 @@ export class Link {
     if (segment === undefined) return;
     this.#unacknowledged += 1;
     const ackNow = !this.#incoming.receive(segment) || this.#unacknowledged >= ACK_SEGMENTS;
-    // A reply sent during delivery has already acknowledged this segment.
+    // If the message handler sent a reply, that reply already carried the acknowledgment.
     if (this.#unacknowledged === 0) return;
     this.#ackAtMs = Math.min(this.#ackAtMs, ackNow ? nowMs : nowMs + ACK_DELAY_MS);
     this.#wakeBy(this.#ackAtMs);
@@ -207,7 +207,9 @@ export class Link {
     this.#wakeBy(sent === BURST_MAX ? nowMs + BURST_PAUSE_MS : nextMs);
   };
 
-  /** Starts a datagram with an acknowledgment of any segments received since the previous one. */
+  /**
+   * Begins a new datagram, which acknowledges any segments received since the last acknowledgment.
+   */
   #startDatagram(): ByteWriter {
     const content = new ByteWriter(CONTENT_BYTES_MAX + 100);
     if (this.#unacknowledged === 0) return content.number(0);

@@ -14,34 +14,40 @@ import { CONTENT_BYTES_MAX, ZSTD, PACKED, PART, type Segment } from "./segment.t
 const WAITING_BYTES_MAX = 4 * 1024 * 1024;
 
 /**
- * Fast retransmit threshold: a segment is presumed lost once one sent this much later is
- * acknowledged.
+ * Fast retransmit threshold. A segment is presumed lost when the peer acknowledges another that was
+ * sent at least this many transmissions later.
  */
 const REORDER_MAX = 3;
 
-/** After this many attempts without any response, only the oldest segment is retransmitted. */
+/** After this many unanswered transmissions, only the oldest segment is retransmitted. */
 const PAUSE_AFTER_ATTEMPTS = 4;
 
 /**
- * Maximum number of consecutive messages that skip compression after it repeatedly failed to help.
+ * Maximum number of consecutive messages to send uncompressed after compression has repeatedly
+ * failed to save space.
  */
 const SKIPS_MAX = 63;
 
 /** zstd level 1 is about ten times faster than deflate and produces smaller output. */
-const FASTEST = { params: { [constants.ZSTD_c_compressionLevel]: 1 } };
+const ZSTD_OPTIONS = { params: { [constants.ZSTD_c_compressionLevel]: 1 } };
 
 /** A segment and its transmission state. */
 interface TrackedSegment extends Segment {
   /** Number of messages that start in this segment. */
   readonly messages: number;
   seq: number;
-  /** Position of its latest transmission among all transmissions on the link, starting at 1. */
+  /**
+   * Value of the link's transmission counter when this segment was last sent. The counter starts at
+   * 1.
+   */
   order: number;
   sentAtMs: number;
   /** Retransmission deadline. */
   dueAtMs: number;
   isRetransmitted: boolean;
-  /** Number of transmissions during `epoch`. */
+  /**
+   * Number of times this segment was sent without hearing from the peer. Valid only for `epoch`.
+   */
   tries: number;
   epoch: number;
 }
@@ -58,14 +64,17 @@ export class Outgoing {
   #first: number;
   #next: number;
   #order = 0;
-  /** Losses of transmissions up to this position have already reduced the window. */
-  #shrunkOrder = 0;
+  /**
+   * Value of the transmission counter when the congestion window last shrank. Losing an earlier
+   * transmission does not shrink it again.
+   */
+  #orderAtLastShrink = 0;
   #overdueAtMs = Infinity;
   #tries = 0;
   /** Incremented whenever a datagram arrives from the peer. */
   #epoch = 0;
   #skips = 0;
-  #skipsLast = 0;
+  #lastSkipCount = 0;
 
   /** @param first Initial sequence number. */
   constructor(retry: Required<RetryOptions>, first: number) {
@@ -139,37 +148,38 @@ export class Outgoing {
     const isWindowOpen =
       this.#inFlight.size < this.#congestion.window &&
       this.#next - this.#first < REPLAY_WINDOW_SIZE;
-    const flight = isWindowOpen ? this.#waiting.shift() : undefined;
-    if (flight === undefined) return undefined;
-    this.#waitingBytes -= flight.content.length;
-    flight.seq = this.#next++;
-    this.#inFlight.set(flight.seq, flight);
-    return this.#markSent(flight, nowMs);
+    const segment = isWindowOpen ? this.#waiting.shift() : undefined;
+    if (segment === undefined) return undefined;
+    this.#waitingBytes -= segment.content.length;
+    segment.seq = this.#next++;
+    this.#inFlight.set(segment.seq, segment);
+    return this.#markSent(segment, nowMs);
   }
 
   /**
-   * Processes a selective acknowledgment of all segments below `floor`, plus those set in `bits`.
+   * Processes a selective acknowledgment, which covers all sequence numbers below `floor` and those
+   * marked in the bitmap `bits`.
    */
   onAck(floor: number, bits: Uint8Array, nowMs: number): void {
     const end = floor + 8 * bits.length;
     const inFlight = this.#inFlight.size;
     let latest: TrackedSegment | undefined;
-    for (const flight of this.#inFlight.values()) {
-      if (flight.seq >= end) break;
-      const bit = flight.seq - floor;
+    for (const segment of this.#inFlight.values()) {
+      if (segment.seq >= end) break;
+      const bit = segment.seq - floor;
       if (bit >= 0 && (bits[bit >>> 3]! & (1 << (bit & 7))) === 0) continue;
-      this.#inFlight.delete(flight.seq);
+      this.#inFlight.delete(segment.seq);
       // Karn's algorithm: do not sample the round-trip time of retransmitted segments.
-      if (!flight.isRetransmitted && flight.order > (latest?.order ?? 0)) latest = flight;
+      if (!segment.isRetransmitted && segment.order > (latest?.order ?? 0)) latest = segment;
     }
     const arrived = inFlight - this.#inFlight.size;
     if (arrived > 0 && inFlight >= this.#congestion.window / 2) this.#congestion.grow(arrived);
     while (this.#first < this.#next && !this.#inFlight.has(this.#first)) this.#first += 1;
     if (latest === undefined) return;
     this.#congestion.recordRoundTrip(nowMs - latest.sentAtMs);
-    for (const flight of this.#inFlight.values()) {
-      if (flight.seq >= end) break;
-      if (flight.order <= latest.order - REORDER_MAX) this.#retransmitNow(flight, nowMs);
+    for (const segment of this.#inFlight.values()) {
+      if (segment.seq >= end) break;
+      if (segment.order <= latest.order - REORDER_MAX) this.#retransmitNow(segment, nowMs);
     }
   }
 
@@ -179,7 +189,7 @@ export class Outgoing {
    */
   onPeerActivity(nowMs: number): void {
     if (this.#tries >= PAUSE_AFTER_ATTEMPTS) {
-      for (const flight of this.#inFlight.values()) this.#retransmitNow(flight, nowMs);
+      for (const segment of this.#inFlight.values()) this.#retransmitNow(segment, nowMs);
     }
     this.#tries = 0;
     this.#epoch += 1;
@@ -198,7 +208,7 @@ export class Outgoing {
     const unsent = this.#waiting.splice(0, rest < 0 ? Infinity : rest);
     for (const { content } of unsent) this.#waitingBytes -= content.length;
     let messages = 0;
-    for (const flight of [...this.#inFlight.values(), ...unsent]) messages += flight.messages;
+    for (const segment of [...this.#inFlight.values(), ...unsent]) messages += segment.messages;
     this.#inFlight.clear();
     this.#first = this.#next;
     this.#overdueAtMs = Infinity;
@@ -209,37 +219,37 @@ export class Outgoing {
   /** Returns the oldest segment that is due for retransmission. */
   #overdue(nowMs: number): TrackedSegment | undefined {
     let nextMs = Infinity;
-    for (const flight of this.#inFlight.values()) {
-      const isPaused = flight.epoch === this.#epoch && flight.tries >= PAUSE_AFTER_ATTEMPTS;
-      if (isPaused && flight.seq !== this.#first) continue;
-      if (flight.dueAtMs <= nowMs) return flight;
-      nextMs = Math.min(nextMs, flight.dueAtMs);
+    for (const segment of this.#inFlight.values()) {
+      const isPaused = segment.epoch === this.#epoch && segment.tries >= PAUSE_AFTER_ATTEMPTS;
+      if (isPaused && segment.seq !== this.#first) continue;
+      if (segment.dueAtMs <= nowMs) return segment;
+      nextMs = Math.min(nextMs, segment.dueAtMs);
     }
     this.#overdueAtMs = nextMs;
     return undefined;
   }
 
-  #markSent(flight: TrackedSegment, nowMs: number): TrackedSegment {
-    if (flight.order > 0) {
-      flight.isRetransmitted = true;
-      if (flight.epoch === this.#epoch) this.#tries = Math.max(this.#tries, flight.tries);
-      if (flight.order > this.#shrunkOrder) {
-        this.#shrunkOrder = this.#order;
+  #markSent(segment: TrackedSegment, nowMs: number): TrackedSegment {
+    if (segment.order > 0) {
+      segment.isRetransmitted = true;
+      if (segment.epoch === this.#epoch) this.#tries = Math.max(this.#tries, segment.tries);
+      if (segment.order > this.#orderAtLastShrink) {
+        this.#orderAtLastShrink = this.#order;
         this.#congestion.shrink();
       }
     }
-    if (flight.epoch !== this.#epoch) flight.tries = 0;
-    flight.epoch = this.#epoch;
-    flight.order = this.#order += 1;
-    flight.sentAtMs = nowMs;
-    flight.dueAtMs = nowMs + this.#congestion.timeoutMs(flight.tries);
-    flight.tries += 1;
-    this.#overdueAtMs = Math.min(this.#overdueAtMs, flight.dueAtMs);
-    return flight;
+    if (segment.epoch !== this.#epoch) segment.tries = 0;
+    segment.epoch = this.#epoch;
+    segment.order = this.#order += 1;
+    segment.sentAtMs = nowMs;
+    segment.dueAtMs = nowMs + this.#congestion.timeoutMs(segment.tries);
+    segment.tries += 1;
+    this.#overdueAtMs = Math.min(this.#overdueAtMs, segment.dueAtMs);
+    return segment;
   }
 
-  #retransmitNow(flight: TrackedSegment, nowMs: number): void {
-    flight.dueAtMs = Math.min(flight.dueAtMs, nowMs);
+  #retransmitNow(segment: TrackedSegment, nowMs: number): void {
+    segment.dueAtMs = Math.min(segment.dueAtMs, nowMs);
     this.#overdueAtMs = Math.min(this.#overdueAtMs, nowMs);
   }
 
@@ -276,10 +286,10 @@ export class Outgoing {
   #tryCompress(message: Uint8Array): Uint8Array | undefined {
     this.#skips -= 1;
     if (this.#skips > 0) return undefined;
-    const compressed = zstdCompressSync(message, FASTEST);
+    const compressed = zstdCompressSync(message, ZSTD_OPTIONS);
     const savesDatagram = countParts(compressed) < countParts(message);
-    this.#skipsLast = savesDatagram ? 0 : Math.min(SKIPS_MAX, 2 * this.#skipsLast + 1);
-    this.#skips = this.#skipsLast;
+    this.#lastSkipCount = savesDatagram ? 0 : Math.min(SKIPS_MAX, 2 * this.#lastSkipCount + 1);
+    this.#skips = this.#lastSkipCount;
     return savesDatagram ? compressed : undefined;
   }
 }

@@ -6,8 +6,8 @@
  */
 
 /**
- * Window size in sequence numbers. A sender never runs further ahead, and acknowledgments carry up
- * to one bit per number.
+ * Window size in sequence numbers. A sender never gets further than this ahead of its oldest
+ * unacknowledged segment. Acknowledgments carry up to one bit per number.
  */
 export const REPLAY_WINDOW_SIZE = 384;
 
@@ -17,7 +17,7 @@ export class ReplayWindow {
   #floor = 0;
   #end = 0;
 
-  /** Start of the window. All lower numbers are treated as seen. */
+  /** First sequence number in the window. All lower numbers are treated as already received. */
   get floor(): number {
     return this.#floor;
   }
@@ -32,7 +32,7 @@ export class ReplayWindow {
     return true;
   }
 
-  /** Advances the window to `floor`, treating all lower numbers as seen. */
+  /** Moves the start of the window to `floor`, treating all lower sequence numbers as received. */
   advanceTo(floor: number): void {
     if (floor - this.#floor >= REPLAY_WINDOW_SIZE) this.#seen.fill(0);
     else for (let n = this.#floor; n < floor; n++) this.#seen[n % REPLAY_WINDOW_SIZE] = 0;
@@ -40,14 +40,17 @@ export class ReplayWindow {
     if (floor > this.#end) this.#end = floor;
   }
 
-  /** Advances the window to the first number that has not been seen. */
+  /** Advances the window to the first sequence number that has not been received. */
   advanceToGap(): void {
     let floor = this.#floor;
     while (floor < this.#end && this.#seen[floor % REPLAY_WINDOW_SIZE] === 1) floor += 1;
     this.advanceTo(floor);
   }
 
-  /** Returns a bitmap of the seen numbers from the floor upward, least significant bit first. */
+  /**
+   * Returns a bitmap of the received sequence numbers from the start of the window, least
+   * significant bit first.
+   */
   bits(): Uint8Array {
     const bits = new Uint8Array(Math.ceil((this.#end - this.#floor) / 8));
     for (let i = 0; i < this.#end - this.#floor; i++) {

@@ -1,11 +1,12 @@
 /**
- * Maps node IDs to addresses, because the fault layer above the medium works only with IDs.
+ * Maps node IDs to addresses, because datagrams pass through the fault injection layer, which works
+ * only with IDs.
  *
  * @module
  */
 import type { RobotId } from "../../engine/ids.ts";
 
-/** Maximum number of routes, well above the peer limit. */
+/** Maximum number of routes, well above the number of peers that a node tracks. */
 const ROUTES_MAX = 10_000;
 
 export class Routes {
@@ -16,7 +17,10 @@ export class Routes {
     this.#addresses.set(id, address);
   }
 
-  /** Returns the address for `to`, which is either a routed ID or already an address. */
+  /**
+   * Returns the address of node `to`. If there is no route, `to` is assumed to be an address
+   * itself.
+   */
   of(to: RobotId): string {
     return this.#addresses.get(to) ?? to;
   }

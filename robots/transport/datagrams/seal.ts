@@ -14,7 +14,7 @@ export const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
 const CHECKSUM_BYTES = 4;
 
-/** Encrypts or checksums the datagrams of one direction. */
+/** Encrypts or checksums the datagrams sent in one direction of a session. */
 export class Seal {
   readonly #key: Uint8Array;
   readonly #isEncrypted: boolean;

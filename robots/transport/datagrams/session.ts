@@ -23,7 +23,9 @@ export const DATA = 3;
 
 export const SECRET_BYTES = 16;
 
-/** Offset of the nonce or sequence number, which follows the kind and token. */
+/**
+ * Byte offset of the nonce or sequence number, which follows the datagram kind and session token.
+ */
 const SEQ_OFFSET = 5;
 const SEQ_BYTES = 6;
 const DATA_HEAD_BYTES = SEQ_OFFSET + SEQ_BYTES;

@@ -21,12 +21,12 @@ import { ADDRESS_HEADER, CONTENT_TYPE, pack, readBody, unpack } from "./body.ts"
 /**
  * Request timeout. After this long the server is probably down, or a new connection will be faster.
  */
-const REQUEST_MS_MAX = 1000;
+const REQUEST_TIMEOUT_MS = 1000;
 
 /** How long `close()` waits for outstanding requests. */
 const LINGER_MS = 250;
 
-/** Maximum number of per-address outboxes, well above the peer limit. */
+/** Maximum number of per-address outboxes, well above the number of peers that a node tracks. */
 const OUTBOXES_MAX = 10_000;
 
 /** Maximum address length. Addresses are included in every membership update. */
@@ -50,7 +50,7 @@ export class PostMedium implements DatagramMedium {
   readonly #agents: { readonly http: HttpAgent; readonly https: HttpsAgent };
   readonly #routes = new Routes();
   readonly #outboxes = new Map<string, Outbox>();
-  /** Backoff state of non-peer servers, keyed by address. */
+  /** Backoff state of HTTP servers that responded but are not hearsay peers, keyed by address. */
   readonly #backoffs = new Map<string, { readonly pauseMs: number; readonly endMs: number }>();
   /** The response currently being built, and the requester's address. */
   #reply: { readonly address: string; readonly datagrams: Uint8Array[] } | undefined;
@@ -157,7 +157,7 @@ export class PostMedium implements DatagramMedium {
     if (this.#isClosed || monotonicNowMs() < endMs) return;
     const body = pack(entries.flatMap(({ messages }) => messages));
     const isSecure = address.startsWith("https:");
-    const signal = AbortSignal.timeout(REQUEST_MS_MAX);
+    const signal = AbortSignal.timeout(REQUEST_TIMEOUT_MS);
     const request = (isSecure ? requestHttps : requestHttp)(address, {
       method: "POST",
       agent: isSecure ? this.#agents.https : this.#agents.http,

@@ -12,7 +12,7 @@ const BATCHES_IN_FLIGHT_MAX = 2;
 /** Maximum messages per batch. Bounds how long one script call blocks Redis. */
 export const BATCH_MESSAGES_MAX = 2048;
 
-/** Maximum bytes per batch. A single message may exceed it. */
+/** Maximum size of a batch in bytes. A batch that holds a single message may be larger. */
 export const BATCH_BYTES_MAX = 1024 * 1024;
 
 /** Maximum number of queued messages. Further messages are dropped. */
@@ -35,9 +35,9 @@ export interface OutboxBatch {
 }
 
 export interface OutboxOptions {
-  /** Maximum messages per entry. */
+  /** Maximum number of messages per stream entry. */
   readonly entryMessagesMax: number;
-  /** Maximum bytes per entry. A single message may exceed it. */
+  /** Maximum size of a stream entry in bytes. A larger message gets an entry of its own. */
   readonly entryBytesMax: number;
   /** Sends a batch. Resolves once it is accepted or lost, and never rejects. */
   readonly deliver: (batch: OutboxBatch) => Promise<void>;

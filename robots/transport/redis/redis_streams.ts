@@ -34,10 +34,13 @@ const { Batch } = hearsay.v1;
 /** Default inbox capacity in stream entries. */
 export const INBOX_ENTRIES_MAX_DEFAULT = 1024;
 
-/** Maximum messages per entry. Keeps the text fields short and limits the impact of a bad entry. */
+/**
+ * Maximum number of messages per stream entry. It keeps the human-readable fields short and limits
+ * how many messages are lost if an entry is malformed.
+ */
 const ENTRY_MESSAGES_MAX = 64;
 
-/** Maximum message bytes per entry. A single message always fits. */
+/** Maximum total size of the messages in a stream entry. A single message always fits. */
 const ENTRY_BYTES_MAX = MESSAGE_BYTES_MAX;
 
 /** Estimated encoding overhead (lengths, kinds and IDs) per entry and per message. */
@@ -81,7 +84,7 @@ export interface RedisStreamsOptions {
   readonly inboxKey: (robot: RobotId) => string;
   /** Inbox capacity in stream entries. Entries sent to a full inbox are dropped. @default 1024 */
   readonly inboxEntriesMax?: number;
-  /** Whether several messages may share an entry. @default true */
+  /** Whether several messages may be packed into one stream entry. @default true */
   readonly packing?: boolean;
 }
 
@@ -188,8 +191,8 @@ export class RedisStreamsTransport implements Transport {
     let envelopes: Uint8Array[];
     try {
       if (body.length > 2 * ENTRY_BYTES_MAX) throw new InvalidValueError("too large");
-      // Subarrays of a Uint8Array are cheaper than those of a Buffer, and each message needs
-      // several.
+      // Convert the Buffer to a plain Uint8Array, whose `subarray()` is faster. Decoding calls it
+      // several times per message.
       const plain = new Uint8Array(body.buffer, body.byteOffset, body.length);
       envelopes = Batch.decode(plain).envelopes;
     } catch {

@@ -26,7 +26,10 @@ export class StreamEntry {
     return fields;
   }
 
-  /** The `body` field. The search runs backward, because robots write it last. */
+  /**
+   * The value of the `body` field. Fields are searched from the end, because senders write `body`
+   * last.
+   */
   get body(): Buffer | undefined {
     const flat = this.#namesAndValues;
     for (let i = flat.length - 2; i >= 0; i -= 2) {

@@ -7,20 +7,20 @@
  * @module
  */
 import type { Redis } from "ioredis";
-import { DeadlineExceeded, sleep, withDeadline } from "../../platform/deadline.ts";
+import { DeadlineExceededError, sleep, withDeadline } from "../../platform/deadline.ts";
 import { StreamEntry } from "./stream_entry.ts";
 
 /** BLOCK timeout of each XREAD. */
 const BLOCK_MS = 1000;
 
 /** A read that takes longer than this is considered stuck and triggers a reconnect. */
-const READ_DEADLINE_MS = BLOCK_MS + 2000;
+const READ_TIMEOUT_MS = BLOCK_MS + 2000;
 
 /** Maximum entries per read. */
 const READ_ENTRIES_MAX = 512;
 
-/** Pause after a failed read. */
-const RETRY_MS = 50;
+/** Delay before retrying a failed read. */
+const RETRY_DELAY_MS = 50;
 
 /** Largest sequence part of a stream ID: 2^64 - 1. */
 const SEQ_MAX = "18446744073709551615";
@@ -54,7 +54,10 @@ export class StreamReader {
     });
   }
 
-  /** Starts reading. `onEntry` receives each entry once, unless a trim fails. */
+  /**
+   * Starts reading. `onEntry` receives each entry once, but may receive it again if trimming the
+   * stream fails.
+   */
   start(onEntry: (entry: StreamEntry) => void): void {
     this.#loop = this.#run(onEntry);
   }
@@ -70,11 +73,11 @@ export class StreamReader {
     while (!this.#closed) {
       let entries: StreamEntry[];
       try {
-        entries = await withDeadline(this.#read(), READ_DEADLINE_MS, "a blocking read");
+        entries = await withDeadline(this.#read(), READ_TIMEOUT_MS, "a blocking read");
       } catch (error) {
         if (this.#closed) return;
-        if (error instanceof DeadlineExceeded) blocking.disconnect(true);
-        await sleep(RETRY_MS);
+        if (error instanceof DeadlineExceededError) blocking.disconnect(true);
+        await sleep(RETRY_DELAY_MS);
         continue;
       }
       if (entries.length === 0) continue;
@@ -85,7 +88,8 @@ export class StreamReader {
           onEntry(entry);
         }
       } catch (error) {
-        // Trim immediately, or the failing entry would be redelivered after every restart.
+        // Trim immediately so that the entry that caused the error is not redelivered after a
+        // restart.
         this.#trim(this.#lastId);
         throw error;
       }
@@ -107,7 +111,7 @@ export class StreamReader {
     return entriesOf(reply);
   }
 
-  /** Defers the trim so that responses to the entries are sent first. */
+  /** Defers trimming the stream so that replies to the consumed entries are sent first. */
   #trimSoon(id: string): void {
     clearImmediate(this.#trimming);
     this.#trimming = setImmediate(() => this.#trim(id));

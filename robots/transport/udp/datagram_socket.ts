@@ -75,7 +75,8 @@ export class DatagramSocket implements DatagramMedium {
       const { host, port } = parseAddress(this.#routes.of(to));
       if (!this.#isClosed) this.#socket.send(datagram, port, host, () => {});
     } catch {
-      // Receive handlers and timers call this, so treat an unusable address as packet loss.
+      // Treat an unusable address as packet loss. Throwing from a receive handler or timer would
+      // crash the process.
     }
     return SENT;
   }

@@ -114,7 +114,7 @@ it("converges over Redis Streams despite message loss and duplication", async ()
   expect(labels.sort()).toEqual(["alice", "alice#", "alice#"]);
 });
 
-it("orders a join after existing participants, so a slow clock cannot steal a name", async () => {
+it("does not let a new participant with a slow clock take over a name that is in use", async () => {
   const chat = overRedis(redisUrl, freshRun());
   const first = await open({ open: chat });
   const late = await open({ open: chat });

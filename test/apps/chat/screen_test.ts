@@ -35,7 +35,7 @@ function screen(
   );
 }
 
-it("renders each gap at the position of the missing messages", () => {
+it("shows a placeholder where missing messages belong", () => {
   const events: ChatEvent[] = [
     { ...ANN, kind: "joined", seq: 1, name: "ann" },
     { ...BOB, kind: "joined", seq: 1, name: "bob", seen: {}, orderMs: 2 },
@@ -69,7 +69,7 @@ it("shows the correct send time when the logical clock or the wall clock is ahea
   expect(times).toEqual(["17:05:09", "17:05:09"]);
 });
 
-it("changes the status from provisional to stable after the quiet period", () => {
+it("changes the status from provisional to stable once events stop arriving", () => {
   const events: ChatEvent[] = [{ ...ANN, kind: "joined", seq: 1, name: "ann" }];
   expect(screen(events)).toContain(" provisional: recently updated");
   expect(screen(events, 10_000)).toContain(" stable: no known gaps");

@@ -12,25 +12,25 @@ import { nodes, type Plan } from "../../workbench/parts/trial.ts";
 import { readyNode } from "../../robots/node/fixture.ts";
 
 /** Wraps a program so that it calls `disk` to get its disk on every start. */
-function onDisk(program: NodeProgram, disk: () => Disk): NodeProgram {
+function withDisk(program: NodeProgram, disk: () => Disk): NodeProgram {
   return (node) => program(Object.assign(node, { disk: disk() }));
 }
 
 /** Wraps a program so that it starts with an empty disk every time. */
 export function withoutDisk(program: NodeProgram): NodeProgram {
-  return onDisk(program, () => new MemoryDisk());
+  return withDisk(program, () => new MemoryDisk());
 }
 
-/** Runs a strict three-node test without persistent disks. */
+/** Runs a three-node test in strict mode without persistent disks. */
 export function runDiskless(program: NodeProgram, plan: Plan): Promise<TestResult> {
   const full = { ...DEFAULT_PLAN, nodes: nodes(3), judgement: "strict" as const, ...plan };
   return testInVirtualTime({ program: withoutDisk(program), plan: full });
 }
 
-/** Starts and initializes node n1 of three on the given disk. */
+/** Starts and initializes node n1 of a three-node cluster on the given disk. */
 export function startOnDisk(program: NodeProgram, disk: Disk, randomValue = 0) {
   return readyNode(
-    onDisk(program, () => disk),
+    withDisk(program, () => disk),
     { random: randomValue },
   );
 }

@@ -83,7 +83,7 @@ function types(node: NodeHarness): string[] {
 
 describe("a restarted node", () => {
   it.each(EACH)(
-    "restores acknowledged and previously read state: %s",
+    "restores every write that it had acknowledged or returned in a read: %s",
     (_, { program, write, news, both }) => {
       const disk = new MemoryDisk();
       const first = startOnDisk(program, disk);
@@ -119,7 +119,7 @@ describe("a restarted node", () => {
     ["g-set", "gossip"],
     ["g-counter", "gossip"],
     ["pn-counter", "gossip"],
-  ])("sends restored state to its peers unprompted: %s", async (name, type) => {
+  ])("sends its restored state to peers without being asked: %s", async (name, type) => {
     const { program, write } = CASES[name]!;
     const disk = new MemoryDisk();
     startOnDisk(program, disk).receive(write);
@@ -137,37 +137,40 @@ describe("a node whose disk is full", () => {
     expect(types(node)).toEqual([]);
   });
 
-  it.each(EACH)("crashes without exposing a peer's update: %s", (_, { program, news }) => {
-    const node = startOnDisk(program, new FullDisk());
-    node.receive(news, "n2");
-    expect(readBy(node)).toBeUndefined();
-    expect(String(node.errors)).toBe("Error: no space left on device");
-  });
+  it.each(EACH)(
+    "crashes rather than serve a peer's update that it could not persist: %s",
+    (_, { program, news }) => {
+      const node = startOnDisk(program, new FullDisk());
+      node.receive(news, "n2");
+      expect(readBy(node)).toBeUndefined();
+      expect(String(node.errors)).toBe("Error: no space left on device");
+    },
+  );
 
-  it("does not acknowledge a batch as the hub", () => {
-    const news = { type: "gather", batches: [1], news: ["x"], again: true };
+  it("does not acknowledge a batch when acting as the hub", () => {
+    const gather = { type: "gather", batches: [1], news: ["x"], again: true };
     const [node, hub] = [
       startOnDisk(broadcastHub, new FullDisk()),
       startOnDisk(broadcastHub, new MemoryDisk()),
     ];
-    for (const one of [node, hub]) one.receive(news, "n2");
+    for (const one of [node, hub]) one.receive(gather, "n2");
     expect([types(node), types(hub)]).toEqual([[], ["got"]]);
   });
 
-  it("does not scatter as the hub", async () => {
-    const news = { type: "gather", batches: [1], news: ["x"] };
+  it("does not broadcast new elements when acting as the hub", async () => {
+    const gather = { type: "gather", batches: [1], news: ["x"] };
     const [node, hub] = [
       startOnDisk(broadcastHub, new FullDisk()),
       startOnDisk(broadcastHub, new MemoryDisk()),
     ];
-    for (const one of [node, hub]) one.receive(news, "n2");
+    for (const one of [node, hub]) one.receive(gather, "n2");
     for (const one of [node, hub]) await one.advance(400);
     expect([types(node), types(hub)]).toEqual([[], ["scatter", "scatter"]]);
   });
 });
 
 describe("the broadcast hub", () => {
-  it("persists batches from several peers in one write before scattering", async () => {
+  it("persists batches from several peers in one write before broadcasting them", async () => {
     let appends = 0;
     class CountingDisk extends MemoryDisk {
       override append(name: string, ...lines: readonly string[]): void {

@@ -82,7 +82,7 @@ describe("g-set workload", () => {
     }
   });
 
-  it("survives kills without a disk when links are reliable", async () => {
+  it("loses no elements when nodes without a disk are killed and links are reliable", async () => {
     for (const seed of SEEDS) {
       const { outcome } = await runDiskless(gSet, { workload: "g-set", ...KILLS_AND_PAUSES, seed });
       expect({ seed, problems: outcome.problems }).toEqual({ seed, problems: [] });

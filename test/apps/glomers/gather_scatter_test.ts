@@ -1,6 +1,6 @@
 /**
- * Tests the components of hub broadcast in isolation: send deadlines, retransmission, scatter, gap
- * detection and hub failover.
+ * Tests the components of hub-based broadcast in isolation: send deadlines, retransmission, the
+ * hub's outgoing messages, loss detection and hub failover.
  */
 import { describe, expect, it } from "vitest";
 import { HubChoice } from "../../../apps/glomers/broadcast/gather_scatter_choice.ts";
@@ -9,11 +9,11 @@ import { HubSequences, Hub } from "../../../apps/glomers/broadcast/gather_scatte
 import { PendingBatches } from "../../../apps/glomers/broadcast/pending_batches.ts";
 
 describe("GatherDeadline", () => {
-  it("is immediate when there are no samples", () => {
+  it("sends immediately when there are no timing samples", () => {
     expect(new GatherDeadline(400).next(123)).toBe(123);
   });
 
-  it("falls just before the observed cutoff in every epoch", () => {
+  it("schedules each batch to arrive just before the hub's next broadcast", () => {
     const deadline = new GatherDeadline(400);
     deadline.addSample(100, 250);
     expect(deadline.next(300)).toBe(349);
@@ -21,14 +21,17 @@ describe("GatherDeadline", () => {
     expect(deadline.next(2000)).toBe(2349);
   });
 
-  it.each([0, 1, 40])("moves earlier by the configured slack of %i ms", (slackMs) => {
-    const deadline = new GatherDeadline(400, slackMs);
-    deadline.addSample(100, 250);
-    expect(deadline.next(200)).toBe(350 - slackMs);
-    expect(deadline.next(350.5)).toBe(750 - slackMs);
-  });
+  it.each([0, 1, 40])(
+    "moves the send time earlier by the configured margin of %i ms",
+    (slackMs) => {
+      const deadline = new GatherDeadline(400, slackMs);
+      deadline.addSample(100, 250);
+      expect(deadline.next(200)).toBe(350 - slackMs);
+      expect(deadline.next(350.5)).toBe(750 - slackMs);
+    },
+  );
 
-  it("adds a safety margin in long epochs until there are enough samples", () => {
+  it("sends earlier when epochs are long and there are too few timing samples", () => {
     const deadline = new GatherDeadline(2000);
     for (let epoch = 0; epoch < 3; epoch++) {
       deadline.addSample(100 + 2000 * epoch, 250);
@@ -38,11 +41,11 @@ describe("GatherDeadline", () => {
     expect(deadline.next(6350)).toBe(8349);
   });
 
-  it("uses the slowest recent sample, including one that missed its scatter", () => {
+  it("bases the send time on the slowest recent batch, even if it missed the hub's broadcast", () => {
     const deadline = new GatherDeadline(400);
     deadline.addSample(100, 250);
-    // This batch was 3 ms slower, missed its scatter and waited almost an epoch, so the deadline
-    // moves earlier.
+    // This batch was 3 ms slower, missed the hub's broadcast and waited almost a full epoch, so the
+    // deadline moves earlier.
     deadline.addSample(749, 398);
     expect(deadline.next(1000)).toBe(1143);
     deadline.addSample(1000, 150);
@@ -51,7 +54,7 @@ describe("GatherDeadline", () => {
     expect(deadline.next(5000)).toBe(5149);
   });
 
-  it("caps the jitter margin after a stall", () => {
+  it("limits the safety margin for jitter after one very slow batch", () => {
     const deadline = new GatherDeadline(400);
     deadline.addSample(100, 250);
     deadline.addSample(749, 371);
@@ -68,7 +71,7 @@ describe("GatherDeadline", () => {
     expect(deadline.next(1420)).toBe(1420);
   });
 
-  it("is immediate when epochs are disabled", () => {
+  it("sends immediately when epochs are disabled", () => {
     const deadline = new GatherDeadline(0);
     deadline.begin(0);
     deadline.addSample(0, 0);
@@ -77,7 +80,7 @@ describe("GatherDeadline", () => {
 });
 
 describe("PendingBatches", () => {
-  it("is settled once the hub acknowledges every batch", () => {
+  it("has nothing pending once the hub has acknowledged every batch", () => {
     const pending = new PendingBatches(7);
     pending.add(["a", "b"]);
     const batch = pending.take(0, 0);
@@ -131,7 +134,7 @@ describe("PendingBatches", () => {
 });
 
 describe("Hub", () => {
-  it("sends each peer the other nodes' elements and the wait time of its own batches", () => {
+  it("sends each peer the elements from other nodes and reports how long the peer's batches waited", () => {
     const hub = new Hub(["n1", "n2"]);
     hub.add(["a"], "n1");
     hub.queueAcks("n1", [5], 10);
@@ -150,7 +153,7 @@ describe("Hub", () => {
     expect([hub.numberOf("n1"), hub.numberOf("n2")]).toEqual([0, 1]);
   });
 
-  it("does not mark the acknowledgment of a retransmitted batch as awaited", () => {
+  it("does not assume that a peer is waiting for the acknowledgment of a retransmitted batch", () => {
     const hub = new Hub(["n1"]);
     hub.queueAcks("n1", [5], 0);
     expect(hub.acknowledge("n1", 3)).toEqual([[5, 3]]);
@@ -167,14 +170,14 @@ describe("HubSequences", () => {
     boolean,
   ][] = [
     ["finds no gap at the first message", [["a", 1, true]], false],
-    ["finds no gap in consecutive messages", [["a", 1, true], ["a", 2, true]], false], // prettier-ignore
-    ["finds a gap when a number is skipped", [["a", 1, true], ["a", 3, true]], true], // prettier-ignore
-    ["finds no gap at a duplicate", [["a", 1, true], ["a", 2, true], ["a", 1, true]], false], // prettier-ignore
-    ["finds a gap when the first number received is above 1", [["a", 57, true]], true],
-    ["finds a gap when the hub restarts", [["a", 1, true], ["b", 1, true]], true], // prettier-ignore
-    ["finds a gap when an announced message has not arrived", [["a", 1, true], ["a", 2, false]], true], // prettier-ignore
-    ["finds no gap when the announced message has arrived", [["a", 1, true], ["a", 1, false]], false], // prettier-ignore
-    ["finds no gap when the hub has sent nothing", [["a", 0, false]], false],
+    ["reports no loss when sequence numbers are consecutive", [["a", 1, true], ["a", 2, true]], false], // prettier-ignore
+    ["reports a loss when a sequence number is skipped", [["a", 1, true], ["a", 3, true]], true], // prettier-ignore
+    ["reports no loss when a message is duplicated", [["a", 1, true], ["a", 2, true], ["a", 1, true]], false], // prettier-ignore
+    ["reports a loss when the first sequence number is above 1", [["a", 57, true]], true],
+    ["reports a possible loss when the hub restarts", [["a", 1, true], ["b", 1, true]], true], // prettier-ignore
+    ["reports a loss when a message that the hub says it sent has not arrived", [["a", 1, true], ["a", 2, false]], true], // prettier-ignore
+    ["reports no loss when a message that the hub says it sent has arrived", [["a", 1, true], ["a", 1, false]], false], // prettier-ignore
+    ["reports no loss when the hub has sent nothing", [["a", 0, false]], false],
   ];
   it.each(cases)("%s", (_, messages, hasGap) => {
     const sequences = new HubSequences();
@@ -188,7 +191,7 @@ describe("HubSequences", () => {
 describe("HubChoice", () => {
   const ids = ["n0", "n1", "n2", "n3"];
 
-  it("starts with the first node, fails over to its successor, then to any node that has not failed", () => {
+  it("selects the first node as hub, then fails over to the second, then to any node that has not failed", () => {
     const choice = new HubChoice(ids, "n3");
     expect([choice.current, choice.isSelf, choice.isSuccessor]).toEqual(["n0", false, false]);
     choice.failOver(0, () => 0);
@@ -199,14 +202,14 @@ describe("HubChoice", () => {
     expect(choice.isSelf).toBe(true);
   });
 
-  it("selects the local node when it is the failed hub's successor", () => {
+  it("selects the local node when it is next in line after the failed hub", () => {
     const choice = new HubChoice(ids, "n1");
     expect(choice.isSuccessor).toBe(true);
     choice.failOver(0, () => 0);
     expect(choice.isSelf).toBe(true);
   });
 
-  it("returns to an earlier node only after its cooldown", () => {
+  it("switches back to a failed hub only after its cooldown has expired", () => {
     const choice = new HubChoice(ids, "n3");
     choice.failOver(0, () => 0);
     choice.recordSuccess();
@@ -215,7 +218,7 @@ describe("HubChoice", () => {
     expect(choice.current).toBe("n0");
   });
 
-  it("switches to a later node only while the current hub is suspect", () => {
+  it("switches to a hub with a higher id only while the current hub is suspected of failure", () => {
     const choice = new HubChoice(ids, "n3");
     expect(choice.observe("n2", 0, false)).toBe(false);
     expect(choice.observe("n2", 0, true)).toBe(true);

@@ -23,7 +23,7 @@ export interface ClusterOptions {
 
 export class LaneCluster {
   readonly lanes: readonly LaneLog[];
-  /** Indexed by node, then by peer; `undefined` on the diagonal. */
+  /** Links indexed by node and then by peer. A node's link to itself is `undefined`. */
   readonly links: readonly (readonly (LaneLink | undefined)[])[];
   nowMs = 0;
   sentCount = 0;

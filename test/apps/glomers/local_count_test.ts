@@ -31,16 +31,13 @@ class World {
     this.#faultRate = faultRate;
   }
 
-  /**
-   * Restarts the node. The previous generation sends nothing more, but its requests remain in
-   * flight.
-   */
+  /** Restarts the node. The old instance sends nothing more, but its requests remain in flight. */
   newGeneration(): LocalCount {
     const generation = (this.#generation += 1);
     const store = keyValue((content) =>
       generation === this.#generation ? this.#request(content) : new Promise(() => {}),
     );
-    return tallyOn(store, () => `token ${this.#tokens++}`, this.#random);
+    return createCounter(store, () => `token ${this.#tokens++}`, this.#random);
   }
 
   /** Returns the sum currently stored. */
@@ -75,7 +72,7 @@ class World {
   }
 }
 
-function tallyOn(store: KeyValue, token: () => string, random: Random): LocalCount {
+function createCounter(store: KeyValue, token: () => string, random: Random): LocalCount {
   return new LocalCount({
     store,
     key: KEY,
@@ -88,13 +85,13 @@ function tallyOn(store: KeyValue, token: () => string, random: Random): LocalCou
 }
 
 /**
- * Adds 1 `count` times and returns the number acknowledged. With `isKilled`, it returns early to
- * simulate a kill.
+ * Increments the counter `count` times and returns how many increments were acknowledged. If
+ * `isKilled` is set, it returns early to simulate a crash.
  */
-async function addMany(tally: LocalCount, count: number, isKilled: boolean): Promise<number> {
+async function addMany(counter: LocalCount, count: number, isKilled: boolean): Promise<number> {
   let acknowledged = 0;
   const all = Array.from({ length: count }, async () => {
-    const added = tally.add(1);
+    const added = counter.add(1);
     if (added === false) return;
     await added;
     acknowledged += 1;
@@ -112,14 +109,14 @@ describe("LocalCount", () => {
         let acknowledged = 0;
         let requested = 0;
         for (const isKilled of [true, true, true, false]) {
-          const tally = world.newGeneration();
-          void tally.start();
+          const counter = world.newGeneration();
+          void counter.start();
           requested += 7;
-          acknowledged += await addMany(tally, 7, isKilled);
+          acknowledged += await addMany(counter, 7, isKilled);
           if (isKilled) continue;
-          // Let delayed requests arrive; they must have no effect.
+          // Wait for the delayed requests to arrive. They must have no effect.
           for (let left = 100; left > 0; left--) await turn();
-          expect(world.sum()).toBe(tally.sum);
+          expect(world.sum()).toBe(counter.sum);
         }
         expect(world.sum()).toBeGreaterThanOrEqual(acknowledged);
         expect(world.sum()).toBeLessThanOrEqual(requested);
@@ -128,17 +125,17 @@ describe("LocalCount", () => {
     );
   });
 
-  it("is exact on an unreliable network if the node never restarts", async () => {
+  it("stores the exact sum despite an unreliable network if the node never restarts", async () => {
     for (let seed = 0; seed < 15; seed++) {
       const world = new World(seed, 0.4);
-      const tally = world.newGeneration();
+      const counter = world.newGeneration();
       const rounds = [3, 1, 4];
-      for (const count of rounds) await addMany(tally, count, false);
+      for (const count of rounds) await addMany(counter, count, false);
       expect({ seed, sum: world.sum() }).toEqual({ seed, sum: 8 });
     }
   });
 
-  it("recovers the previous generation's sum on start", async () => {
+  it("recovers the stored sum after a restart", async () => {
     const world = new World(1, 0);
     await addMany(world.newGeneration(), 3, false);
     const next = world.newGeneration();
@@ -155,34 +152,34 @@ describe("LocalCount", () => {
       if (content.type === "read") throw new RpcError("key-does-not-exist");
       return { type: "cas_ok" };
     });
-    const tally = tallyOn(
+    const counter = createCounter(
       store,
       () => String(tokens++),
       () => 0,
     );
-    await tally.start();
+    await counter.start();
     const before = tokens;
-    await addMany(tally, 50, false);
+    await addMany(counter, 50, false);
     // One write for the first addition and one for the other 49.
     expect(tokens - before).toBe(2);
-    expect(tally.sum).toBe(50);
+    expect(counter.sum).toBe(50);
     expect(world.sum()).toBe(0);
   });
 
   it("rejects additions when 10,000 are pending", () => {
     const never = keyValue(() => new Promise(() => {}));
-    const tally = tallyOn(
+    const counter = createCounter(
       never,
       () => "",
       () => 0,
     );
-    for (let n = 0; n < 10_000; n++) expect(tally.add(1)).not.toBe(false);
-    expect(tally.add(1)).toBe(false);
+    for (let n = 0; n < 10_000; n++) expect(counter.add(1)).not.toBe(false);
+    expect(counter.add(1)).toBe(false);
   });
 });
 
 describe("SharedReads", () => {
-  it("coalesces callers into one read that starts after their calls", async () => {
+  it("serves concurrent callers with a single read that starts after all of their calls", async () => {
     let started = 0;
     const reads = new SharedReads(async () => {
       started += 1;
@@ -198,7 +195,7 @@ describe("SharedReads", () => {
     expect(await reads.get()).toBe(3);
   });
 
-  it("rejects only the callers of the failed read", async () => {
+  it("reports a failed read only to the callers that were waiting for it", async () => {
     let started = 0;
     const reads = new SharedReads(async () => {
       started += 1;

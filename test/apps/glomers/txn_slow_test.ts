@@ -117,8 +117,8 @@ describe("transaction replication", () => {
               ["w", "x", step],
               ["w", "y", step],
             ];
-            // Vary the write order: with per-write timestamps, two concurrent transactions could
-            // each win one key.
+            // Vary the write order. If each write had its own timestamp, x and y could end up with
+            // values from different transactions.
             if (random() < 0.5) writes.reverse();
             replica.execute(random() < 0.5 ? writes : [...writes, ["w", `z${step}`, step]], nowMs);
           } else if (roll < 0.6) {
@@ -214,7 +214,7 @@ describe("txnNode", () => {
     expect([...early.logged, ...late.logged]).toEqual([]);
   });
 
-  it("resolves concurrent writes by cluster time", async () => {
+  it("resolves concurrent writes using the shared cluster clock", async () => {
     const [early, late] = [startNode("n1", 8 * 3600_000), startNode("n2", 0)];
     await exchange(early, late);
     transact(early, [["w", 1, "early"]]);

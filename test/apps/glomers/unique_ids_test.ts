@@ -22,7 +22,7 @@ describe("unique ids", () => {
     expect(Math.max(...first.map(({ length }) => length))).toBeLessThanOrEqual(14);
   });
 
-  it("gives each generation a distinct name", () => {
+  it("uses a different id prefix after each restart", () => {
     const random = seededRandom("generations");
     const names = Array.from({ length: 10_000 }, () => generationName({ id: "n1", random }));
     expect(new Set(names).size).toBe(10_000);
@@ -38,7 +38,7 @@ describe("unique ids", () => {
     }
   });
 
-  it("stays unique when kills reset the counters", async () => {
+  it("generates unique ids even when nodes are killed and their counters reset", async () => {
     for (const seed of ["1", "2", "3"]) {
       const { outcome } = await trial(FILE, { workload: "unique-ids", ...KILLS_AND_PAUSES, seed });
       expect(outcome.record.faultEvents.some(({ f }) => f === "restart")).toBe(true);

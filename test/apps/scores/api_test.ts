@@ -44,7 +44,7 @@ test("stores, ranks and deletes players with their metadata", async () => {
   expect(await ranks(node)).toBe("1 bob, 2 zoë/1");
 });
 
-test("trims whitespace from player ids and accepts joined emoji", async () => {
+test("trims whitespace from player ids and accepts emoji with zero-width joiners", async () => {
   const node = await openScores();
   for (const id of ["eve", "eve%20", "%C2%A0eve", "%F0%9F%91%A9%E2%80%8D%F0%9F%9A%80"])
     expect(await send(node, `POST /update?playerId=${id}&score=1`)).toMatchObject({ status: 200 });
@@ -190,7 +190,7 @@ test("HEAD /events returns headers without opening a stream", async () => {
   ]);
 });
 
-test("keeps the highest score with merge max and adds scores with merge sum", async () => {
+test("keeps the highest score with --merge max and adds scores with --merge sum", async () => {
   const [best] = await openCluster(1, { merge: "max" });
   const [sums, other] = await openCluster(2, { merge: "sum" });
   for (const each of [5, 7, 6]) {
@@ -277,7 +277,7 @@ test("discards a deleted player's metadata, including concurrent metadata writes
   b!.mesh.partition([]);
   await eventually(async () => (await send(b!, "GET /players/eve")).status === 404);
   await send(b!, "POST /update?playerId=eve&score=2");
-  // Use a later write as a barrier: it arrives after the earlier one.
+  // Make another write and wait for it. Once it has arrived, so has the earlier one.
   await send(b!, "POST /update?playerId=bob&score=3");
   await eventually(async () => (await send(a!, "GET /players/bob")).status === 200);
   for (const node of [a!, b!])

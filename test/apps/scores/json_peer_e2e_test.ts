@@ -66,7 +66,7 @@ test("never sends scores in plaintext when HTTPS is enabled", async (context) =>
   await once(listener.listen(0, "127.0.0.1"), "listening");
   const { port } = listener.address() as AddressInfo;
   await openScores({ tls, peers: [`127.0.0.1:${port}`] });
-  // Wait until after the first JSON push to non-members (2 s).
+  // Wait past the two-second delay after which a node pushes JSON to peers outside the mesh.
   await sleep(2500);
   expect(received).not.toHaveLength(0);
   expect(received).not.toContain("POST");

@@ -37,7 +37,7 @@ test("loses no players in a rolling restart that waits for /health", async () =>
   expect(length).toBe(PLAYERS);
 });
 
-test("drains unreplicated writes and rejects new ones during shutdown", async () => {
+test("replicates pending writes and rejects new ones during shutdown", async () => {
   const [a, b] = (await openCluster(2)) as [ScoresServer, ScoresServer];
   await b.mesh.joined();
   // Partition the node so that the next write is not replicated.
@@ -77,7 +77,7 @@ test("still shuts down if a name conflict occurs during shutdown", async () => {
   expect(() => node.mesh.set("eve", 2)).toThrow("the mesh is closed");
 });
 
-test("rejects PUT with merge sum until the initial sync completes, unless the node has no peers", async () => {
+test("with --merge sum, rejects PUT until the initial sync completes, unless the node has no peers", async () => {
   const first = await openScores({ merge: "sum" });
   const body = '{"score":5}';
   expect(await send(first, "PUT /players/eve", { body })).toMatchObject({ status: 200 });

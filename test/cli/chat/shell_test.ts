@@ -52,7 +52,7 @@ it("lists every command in /help and reports invalid input", async () => {
 it("applies /partition, /faults, /heal and /rewind, and shows missing messages in /who", async () => {
   const alice = await shellOf("alice");
   const bob = await shellOf("bob", alice.node.mesh.status().address);
-  // Wait until Bob's probe reports that he has both join events.
+  // Wait until Alice learns that Bob has received both join events.
   await eventually(() =>
     alice
       .view(9)
@@ -60,8 +60,8 @@ it("applies /partition, /faults, /heal and /rewind, and shows missing messages i
   );
   expect(await alice.execute("/partition bob")).toEqual([]);
   await alice.execute("/faults loss 0.5");
-  expect(await alice.execute("/faults")).toEqual(["drop 50 % of messages"]);
-  expect(alice.mode).toEqual(["partitioned from bob", "drop 50 % of messages"]);
+  expect(await alice.execute("/faults")).toEqual(["drop 50% of messages"]);
+  expect(alice.mode).toEqual(["partitioned from bob", "drop 50% of messages"]);
   await alice.execute("hello?");
   await eventually(async () =>
     (await alice.execute("/who")).includes("bob (unreachable, missing 1)"),
@@ -69,7 +69,8 @@ it("applies /partition, /faults, /heal and /rewind, and shows missing messages i
   expect(bob.view(9).rows).toHaveLength(2);
   await alice.execute("/heal");
   expect(alice.mode).toEqual([]);
-  // Count events rather than rows, because a gap row may appear first.
+  // Count events rather than timeline rows, because a placeholder row for missing messages may
+  // appear first.
   await eventually(() => bob.node.chat.conversation.events.length === 3);
   await bob.execute("/rewind 1");
   expect(bob.mode).toEqual(["rewound by 1 event"]);
@@ -83,7 +84,8 @@ it("applies /partition, /faults, /heal and /rewind, and shows missing messages i
 it("/partition accepts names that contain spaces", async () => {
   const alice = await shellOf("alice");
   const { address } = alice.node.mesh.status();
-  // Join the shorter name first, so that a first-match search would pick the wrong participant.
+  // Add "mary" before "mary jane", so that a lookup that stops at the first match would pick the
+  // wrong participant.
   for (const [i, name] of ["mary", "mary jane", "bob"].entries()) {
     await shellOf(name, address);
     await eventually(() => alice.view(9).participants.length === i + 2);

@@ -48,7 +48,7 @@ interface MatrixRun {
   readonly updates: readonly RobotProgress[];
 }
 
-/** Runs rows, by default in virtual time and without storing results. */
+/** Runs the given challenges, by default in virtual time and without storing results. */
 async function run(
   rows: readonly Challenge[],
   flags: Partial<GlomersFlags> = {},
@@ -76,7 +76,7 @@ async function run(
 }
 
 describe("Matrix in virtual time", () => {
-  it("runs every row with every seed in order and reports progress", async () => {
+  it("runs every challenge with every seed in order and reports progress", async () => {
     const { results, updates } = await run([ECHO, BROADCAST], { seeds: 3, seed: 5 });
     expect(results.map(({ row, done }) => [row.id, done.map(({ seed }) => seed)])).toEqual([
       ["a", ["5", "6", "7"]],
@@ -87,7 +87,8 @@ describe("Matrix in virtual time", () => {
     expect(figures.msgsPerOp).toBeGreaterThan(0);
     expect(figures.medianMs).toBeLessThan(1000);
     expect(figures.availability).toBe(1);
-    // Three 2 s tests, plus three 2 s tests that each wait 10 s before their final reads.
+    // The total is 42 s: six tests of 2 s each, three of which also wait 10 s before their final
+    // reads.
     expect(updates.at(-1)).toMatchObject({ total: 42, noun: "second" });
     const done = updates.map((progress) => progress.done);
     expect(done).toEqual(done.toSorted((a, b) => a - b));
@@ -98,10 +99,10 @@ describe("Matrix in virtual time", () => {
     const flags = { seeds: 2, loss: 0.1 };
     const [first, second] = [await run([BROADCAST], flags), await run([BROADCAST], flags)];
     expect(second.results).toEqual(first.results);
-    expect(first.results[0]!.faults).toBe("drop 10 % of messages");
+    expect(first.results[0]!.faults).toBe("drop 10% of messages");
   });
 
-  it("fails a row that misses its target, unless extra faults were added", async () => {
+  it("fails a challenge that misses its performance target, unless extra faults were added", async () => {
     const greedy = { ...BROADCAST, target: "servers.msgs-per-op<0.01" };
     const { results } = await run([greedy]);
     expect(results[0]!.done[0]).toMatchObject({
@@ -112,7 +113,7 @@ describe("Matrix in virtual time", () => {
     expect(harder.results[0]!.done[0]!.valid).toBe(true);
   });
 
-  it("reports missing and unloadable programs and continues with the next row", async () => {
+  it("reports programs that are missing or fail to load and continues with the next challenge", async () => {
     const rows = ["absent", "torn", "toString"].map((program) => ({ ...ECHO, program }));
     const { results } = await run([...rows, ECHO]);
     expect(results.map(({ missing }) => missing)).toEqual([
@@ -182,7 +183,7 @@ function processesWith(mark: string): number {
 }
 
 describe("hearsay glomers", () => {
-  it("prints the table and exits with 0 when all rows pass", async () => {
+  it("prints the results table and exits with code 0 when all challenges pass", async () => {
     const cwd = tempDirectory();
     const args = "glomers --only 1 --virtual --strict --seeds 3 --seed 1".split(" ");
     const { code, stdout, stderr } = await hearsay(args, { cwd });
@@ -226,7 +227,7 @@ describe("hearsay glomers", () => {
     expect(processesWith(mark)).toBe(0);
   });
 
-  it("prints the Maelstrom commands with --print-maelstrom without running them", async () => {
+  it("--print-maelstrom prints the Maelstrom commands without running them", async () => {
     const { code, stdout } = await hearsay(["glomers", "--only", "1", "--print-maelstrom"]);
     expect(stdout).toBe(
       "maelstrom/maelstrom test -w echo --node-count 1 --time-limit 10 --bin bin/hearsay -- node echo\n",

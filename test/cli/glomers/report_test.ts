@@ -52,7 +52,7 @@ function report(
   return String(stream.read());
 }
 
-/** Creates a stream that poses as a color terminal. */
+/** Creates a stream that behaves like a color terminal. */
 const terminal = (): PassThrough =>
   Object.assign(new PassThrough(), {
     isTTY: true,
@@ -66,17 +66,17 @@ beforeEach(() => {
 });
 
 describe("results table", () => {
-  it("prints one aligned line per row", () => {
+  it("prints one aligned line per challenge", () => {
     const text = report([
       result("1", 1, good("7", ECHO_FIGURES)),
-      { ...result("3d", 1, good("7")), faults: "partition, 10 % loss" },
+      { ...result("3d", 1, good("7")), faults: "partition, 10% loss" },
     ]);
     expect(text).toBe(
       [
         "2 rows in real time, seed 7, compat checks",
         "challenge                          verdict  msgs/op  median ms  max ms  available  faults",
-        "1          echo                    valid          0       0.12       2    99.95 %",
-        "3d         broadcast, efficient I  valid     0.8904        321     582      100 %  partition, 10 % loss",
+        "1          echo                    valid          0       0.12       2     99.95%",
+        "3d         broadcast, efficient I  valid     0.8904        321     582       100%  partition, 10% loss",
         "",
         "2 of 2 rows passed",
         "",
@@ -84,7 +84,7 @@ describe("results table", () => {
     );
   });
 
-  it("shows the number of passing seeds when there are several", () => {
+  it("shows how many seeds passed when a challenge is run with several seeds", () => {
     const flags = { ...FLAGS, seeds: 2, virtual: true, strict: true };
     const text = report([result("1", 2, good("7"), bad("8"))], flags);
     expect(text).toMatch(/^1 row in virtual time, seeds 7 to 8, strict checks\n/);
@@ -105,7 +105,7 @@ describe("results table", () => {
 });
 
 describe("failure details", () => {
-  it("shows the first problem without escape sequences, and a command to reproduce it", () => {
+  it("shows the first problem, with escape sequences removed, and a command that reproduces it", () => {
     const flags = { ...FLAGS, seeds: 3, virtual: true };
     const text = report([result("3d", 3, good("7"), bad("8"), bad("9"))], flags);
     const lines = text.split("\n\n")[1]!.split("\n");
@@ -119,7 +119,7 @@ describe("failure details", () => {
     ]);
   });
 
-  it("names a missing program", () => {
+  it("reports the name of a program that is missing", () => {
     const text = report([{ ...result("3d", 1), missing: "broadcast-hub is not registered" }]);
     expect(text).toMatch(/^3d +broadcast, efficient I +missing +-/m);
     expect(text).toContain("\n3d: broadcast-hub is not registered\n0 of 1 row passed\n");
@@ -146,7 +146,7 @@ describe("failure details", () => {
 });
 
 describe("resumeCommand()", () => {
-  it("selects only the unfinished rows", () => {
+  it("returns a command that runs only the unfinished challenges", () => {
     const flags = { ...FLAGS, seeds: 2, virtual: true };
     const rows = [result("1", 2, good("7"), good("8")), result("2", 2, good("7")), result("3a", 2)];
     expect(resumeCommand(rows, flags)).toBe(

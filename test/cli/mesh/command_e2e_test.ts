@@ -19,7 +19,7 @@ test.each([
   expect([code, stderr]).toEqual([2, `hearsay: ${problem}\n`]);
 });
 
-test("rejects a short key and names the key file", async () => {
+test("rejects an encryption key that is too short and names the key file in the error", async () => {
   const file = join(tempDirectory(), "keys");
   writeFileSync(file, "a key that is long enough\nshort\n");
   const { code, stderr } = await hearsay(["mesh", "a", "0", "--key-file", file]);
@@ -38,7 +38,7 @@ test("exits with an error if the seed peer has the same ID", async () => {
   expect(await first.list()).toEqual({ x: 1 });
 });
 
-test("parses quoted arguments and prints output that can be entered again", async () => {
+test("parses quoted arguments and quotes its output so that it can be reused as input", async () => {
   const { process, finished } = startHearsay(["mesh", "a", "0"], { hasInput: true });
   const lines = ['set "two words" a  b', "set five 5", 'set text "5"', 'get "two words"', "list"];
   process.stdin!.end(`${lines.join("\n")}\npartition missing\n`);
@@ -65,7 +65,7 @@ test("piped commands wait for the initial sync and flush writes before exit", as
   expect(await first.list()).toEqual({ message: "hello", x: 1 });
 });
 
-test("exits with 1 on invalid commands and an unresponsive seed", async () => {
+test("exits with code 1 when a command is invalid or the seed peer does not respond", async () => {
   const { process, finished } = startHearsay(["mesh", "b", "0", "127.0.0.1", "9"], {
     hasInput: true,
   });

@@ -25,7 +25,7 @@ test("deletes thousands of keys and prints the count", async () => {
   expect(await store.redis.exists(...names)).toBe(0);
 });
 
-test("keeps the keys of similarly named runs and other prefixes", async () => {
+test("does not delete keys that belong to similarly named runs or have other prefixes", async () => {
   const run = freshRun();
   const store = await openStore(run);
   const parent = run.slice(0, -1);
@@ -81,7 +81,7 @@ test("--force stops the run first and waits for its robots", async () => {
   expect(await store.redis.keys(`*${run}*`)).toEqual([]);
 });
 
-test("waits for the remaining leases of a finished run", async () => {
+test("waits for a finished run's remaining leases to end before deleting its keys", async () => {
   const { run, store, leases } = await makeRun();
   await leases.acquire(r1, "box/1");
   await store.end("won");

@@ -10,14 +10,14 @@ async function planOf({ store }: TestRun): Promise<FaultPlan> {
   return (await store.faults()).plan!;
 }
 
-test("prints a description of the plan by default", async () => {
+test("prints the current fault plan when no action is given", async () => {
   const testRun = await makeRun();
   expect(await output("faults", testRun.run)).toBe("no faults\n");
   await testRun.store.setFaults({ rules: [{ kind: "loss", rate: 0.5, from: ["r1"] }] });
-  expect(await output("faults", testRun.run, "show")).toBe("drop 50 % of messages from r1\n");
+  expect(await output("faults", testRun.run, "show")).toBe("drop 50% of messages from r1\n");
 });
 
-test("set replaces the plan with one rule per flag", async () => {
+test("'set' replaces the fault plan with one rule for each flag", async () => {
   const testRun = await makeRun();
   await testRun.store.setFaults({ rules: [{ kind: "truncate", rate: 1 }] });
   const { version } = await testRun.store.faults();
@@ -36,14 +36,14 @@ test("set replaces the plan with one rule per flag", async () => {
     ],
   });
   expect(stdout.split("\n").slice(0, 2)).toEqual([
-    "drop 10 % of messages",
-    "deliver 20 % of messages 3 times",
+    "drop 10% of messages",
+    "deliver 20% of messages 3 times",
   ]);
-  // Robots detect a new plan only by its version.
+  // The version must change, because robots use it to detect a new fault plan.
   expect((await testRun.store.faults()).version).not.toBe(version);
 });
 
-test("set combines a plan file with flags", async () => {
+test("'set' combines the rules from a plan file with those from flags", async () => {
   const testRun = await makeRun();
   const file = join(tempDirectory(), "plan.json");
   const rule = { kind: "cut", from: ["r1"], to: ["r2"], afterMs: 1000 };
@@ -52,7 +52,7 @@ test("set combines a plan file with flags", async () => {
   expect(await planOf(testRun)).toEqual({ seed: "s", rules: [{ kind: "loss", rate: 1 }, rule] });
 });
 
-test("set --add keeps the current rules and seed", async () => {
+test("'set --add' keeps the existing fault rules and seed", async () => {
   const testRun = await makeRun();
   await testRun.store.setFaults({ seed: "s", rules: [{ kind: "loss", rate: 0.5 }] });
   await output("faults", testRun.run, "set", "--add", "--corrupt", "0.1");
@@ -65,14 +65,14 @@ test("set --add keeps the current rules and seed", async () => {
   });
 });
 
-test("partition adds rules, heal removes only those rules, and clear removes all rules", async () => {
+test("'partition' adds rules, 'heal' removes only those rules, and 'clear' removes all rules", async () => {
   const testRun = await makeRun({ robots: 4 });
   const loss = { kind: "loss" as const, rate: 0.5 };
   await testRun.store.setFaults({ rules: [loss] });
   await output("faults", testRun.run, "partition", "r1,r2", "r3,r4");
   const stdout = await output("faults", testRun.run, "partition", "r1", "r2,r3", "--one-way");
   expect(stdout).toBe(
-    "drop 50 % of messages\ndrop messages between {r1, r2}, {r3, r4} and all others\ndrop all messages from r1 to r2, r3\n",
+    "drop 50% of messages\ndrop messages between {r1, r2}, {r3, r4} and all others\ndrop all messages from r1 to r2, r3\n",
   );
   expect((await planOf(testRun)).rules).toEqual([
     loss,
@@ -85,7 +85,7 @@ test("partition adds rules, heal removes only those rules, and clear removes all
     },
     { kind: "cut", from: ["r1"], to: ["r2", "r3"] },
   ]);
-  expect(await output("faults", testRun.run, "heal")).toBe("drop 50 % of messages\n");
+  expect(await output("faults", testRun.run, "heal")).toBe("drop 50% of messages\n");
   expect(await planOf(testRun)).toEqual({ rules: [loss] });
   expect(await output("faults", testRun.run, "clear")).toBe("no faults\n");
   expect(await planOf(testRun)).toEqual({ rules: [] });
@@ -97,7 +97,7 @@ test("--json prints the plan's rules and their descriptions", async () => {
   expect(JSON.parse(stdout)).toEqual({
     run: testRun.run,
     rules: [{ kind: "loss", rate: 0.5 }],
-    inWords: ["drop 50 % of messages"],
+    inWords: ["drop 50% of messages"],
   });
 });
 
@@ -130,7 +130,7 @@ test("rejects changes after the run has ended", async () => {
   expect(await output("faults", testRun.run)).toBe("no faults\n");
 });
 
-test("rejects a change that would exceed the rule limit", async () => {
+test("rejects a change that would exceed the maximum number of fault rules", async () => {
   const testRun = await makeRun();
   const rules = Array.from({ length: 256 }, () => ({ kind: "loss" as const, rate: 0.5 }));
   await testRun.store.setFaults({ rules });

@@ -25,7 +25,7 @@ function records(stdout: string): PlainRecord[] {
 }
 
 describe("inboxes", () => {
-  test("shows the fields of the entry and of each message", async () => {
+  test("shows the fields of an inbox entry and of each message in it", async () => {
     const { run, store } = await makeRun();
     await post(store, r1, [message(r2, words), message(r2, words.slice(0, 1))]);
     const lines = (await output("inspect", run, "--stream", "inbox")).trimEnd().split("\n");
@@ -195,7 +195,7 @@ describe("filtering and ordering", () => {
   });
 });
 
-test("--follow prints existing and new entries, including a new robot's, until Ctrl-C", async () => {
+test("--follow prints existing and new entries until Ctrl-C, including those of a robot that joins later", async () => {
   const { run, store } = await makeRun();
   await post(store, r1, [message(r2, words)]);
   const args = ["inspect", run, "--follow", "--redis", redisUrl, "--dir", tempDirectory()];

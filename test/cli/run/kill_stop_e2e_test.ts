@@ -27,7 +27,7 @@ async function waitForKillCommand({ store }: TestRun): Promise<void> {
 }
 
 describe("kill", () => {
-  test("waits for the robot to restart and prints the new process", async () => {
+  test("waits for the robot to restart and prints its new process ID", async () => {
     const testRun = await makeHosted();
     const reader = new ControlReader(testRun.store.redis, testRun.store.keys);
     await reader.read();
@@ -47,7 +47,7 @@ describe("kill", () => {
     });
   });
 
-  test("reports a pending restart", async () => {
+  test("reports that the killed robot has not been restarted yet", async () => {
     const testRun = await makeHosted();
     await testRun.store.redis.persist(testRun.store.keys.lease(r1));
     const result = command("kill", testRun.run, "r1");
@@ -58,7 +58,7 @@ describe("kill", () => {
     );
   });
 
-  test("reports an exhausted restart budget", async () => {
+  test("reports that the killed robot has reached its restart limit", async () => {
     const testRun = await makeHosted();
     await testRun.store.redis.persist(testRun.store.keys.lease(r1));
     const result = command("kill", testRun.run, "r1", "--json");

@@ -64,7 +64,7 @@ test("standalone robots reconstruct the secret and exit when the run ends", asyn
   expect((await rosterOf(store, r2))?.state).toBe("stopped");
 });
 
-test("timer ticks create no BullMQ keys", async () => {
+test("creates no BullMQ keys when gossip is scheduled by a local timer", async () => {
   const { run, store } = await makeRun({ robots: 1, config: { ticks: "timer", gossipMs: 2 } });
   const { code } = await startRobot(run).finished;
   expect(code).toBe(0);
@@ -72,7 +72,7 @@ test("timer ticks create no BullMQ keys", async () => {
   expect(await store.redis.keys(`${store.keys.bull}:*`)).toEqual([]);
 });
 
-test("exits cleanly and releases its slot on SIGTERM", async () => {
+test("exits cleanly and releases its lease on SIGTERM", async () => {
   const { run, store, leases } = await makeRun({ config: NEVER_QUIET });
   const robot = startRobot(run);
   await waitForStart(store, r1, robot);
@@ -83,7 +83,7 @@ test("exits cleanly and releases its slot on SIGTERM", async () => {
   expect((await eventsOf(store)).at(-1)).toMatchObject({ kind: "stopped", robot: "r1" });
 });
 
-test("takes over the slot and share of a killed local robot as a new generation", async () => {
+test("replaces a robot that was killed on the same machine and inherits its part of the secret", async () => {
   const { run, store } = await makeRun({ robots: 2, config: NEVER_QUIET });
   const first = startRobot(run, "--host-name", "box");
   await waitForStart(store, r1, first);
@@ -108,7 +108,7 @@ test("takes over the slot and share of a killed local robot as a new generation"
   );
 });
 
-test("takes over the slot of a dead remote robot once its lease expires", async () => {
+test("replaces a dead robot on another machine once that robot's lease expires", async () => {
   const { run, store } = await makeRun({ robots: 1, config: NEVER_QUIET });
   const first = startRobot(run, "--host-name", "box-a");
   await waitForStart(store, r1, first);
@@ -118,7 +118,7 @@ test("takes over the slot of a dead remote robot once its lease expires", async 
   expect(await store.slots()).toEqual(["r1"]);
 });
 
-test("joins with an empty share when all slots are held, and converges", async () => {
+test("joins as a new robot when all existing robots are running, and learns the whole secret", async () => {
   const { run, store } = await makeRun({ robots: 1, config: NEVER_QUIET });
   const first = startRobot(run);
   await waitForStart(store, r1, first);
@@ -206,7 +206,7 @@ test("exits cleanly on SIGTERM while waiting for a run", async () => {
 });
 
 describe("--robot", () => {
-  test("fails when another process holds the slot", async () => {
+  test("fails when another process is already running the requested robot", async () => {
     const { run, store } = await makeRun();
     // Set the lease without a TTL, so that it cannot expire while the command starts.
     await store.redis.set(store.keys.lease(r1), "there/1");
@@ -217,7 +217,7 @@ describe("--robot", () => {
     });
   });
 
-  test("fails when the slot does not exist", async () => {
+  test("fails when the run has no robot with the requested name", async () => {
     const { run } = await makeRun();
     expect((await command("robot", run, "--robot", "r9")).stderr).toBe(
       `hearsay: cannot run r9: run ${run} has no robot r9 (robots: r1, r2)\n`,
@@ -233,7 +233,7 @@ test("exits without joining when the run has ended", async () => {
   expect(await store.roster()).toEqual(new Map());
 });
 
-test("restores its roster entry, lease, share and generation after Redis loses its data", async () => {
+test("restores its registration, lease, initial words and generation number after Redis loses its data", async () => {
   const { url } = await startRedis();
   const { run, store, leases } = await makeRun({ url, config: NEVER_QUIET });
   await store.nextGeneration(r1, 4);

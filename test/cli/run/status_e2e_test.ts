@@ -21,7 +21,8 @@ import {
 } from "../fixture.ts";
 
 /**
- * Creates a run with three slots (r1 running, r2 dead, r3 never started) and a joined robot, r4.
+ * Creates a run in which r1 is running, r2 is dead, r3 never started, and r4 joined after the run
+ * began.
  */
 async function makeBusyRun(): Promise<TestRun> {
   const testRun = await makeRun({ robots: 3 });
@@ -57,7 +58,7 @@ test("prints the configuration, faults, and each robot's lease holder and progre
     /3 slots, 8 words \(39 bytes\), 1 copies of each, push-pull with fanout 1 every 50 ms/,
   );
   expect(winner).toBe("winner      none yet");
-  expect(faults).toBe("faults      drop 25 % of messages");
+  expect(faults).toBe("faults      drop 25% of messages");
   expect(quarantined).toBe("quarantine  1 message");
   const rows = table.map((line) => line.trim().split(/ {2,}/));
   expect(rows.map((row) => row.slice(0, 8))).toEqual([
@@ -70,7 +71,7 @@ test("prints the configuration, faults, and each robot's lease holder and progre
   expect(rows[1]![8]).toMatch(/^\d\.\d s ago$/);
 });
 
-test("warns about slots without a process, except those being restarted", async () => {
+test("warns about robots that are not running, unless they are being restarted", async () => {
   const { run } = await makeBusyRun();
   const { stderr } = await command("status", run);
   expect(stderr).toBe(
@@ -78,7 +79,7 @@ test("warns about slots without a process, except those being restarted", async 
   );
 });
 
-test("points to the results when a finished run's Redis is unreachable", async () => {
+test("prints the results directory when a finished run's Redis server is unreachable", async () => {
   const dir = tempDirectory();
   await mkdir(join(dir, "gone"));
   // Nothing listens on port 1.
@@ -91,7 +92,7 @@ test("points to the results when a finished run's Redis is unreachable", async (
   expect(code).toBe(1);
 });
 
-test("--json prints one object", async () => {
+test("--json prints the status as a single JSON object", async () => {
   const { run } = await makeBusyRun();
   const stdout = await output("status", run, "--json");
   expect(stdout.trimEnd()).not.toContain("\n");
@@ -101,7 +102,7 @@ test("--json prints one object", async () => {
     state: "running",
     unattended: ["r2", "r3"],
     winner: null,
-    faults: ["drop 25 % of messages"],
+    faults: ["drop 25% of messages"],
     quarantined: 1,
   });
   expect(status.robots[0]).toMatchObject({
@@ -117,7 +118,7 @@ test("--json prints one object", async () => {
 });
 
 describe("status of a finished run", () => {
-  test("prints the winner and its file without warnings", async () => {
+  test("prints the winner and its output file, and no warnings", async () => {
     const { run, store } = await makeBusyRun();
     await claimWinner(store.redis, store.keys, { claimant: r3, generation: 2, digest: "abc" });
     await store.end("won", { file: "/tmp/secret.txt" });

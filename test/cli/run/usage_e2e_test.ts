@@ -7,7 +7,7 @@ import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { freshRun } from "../../support/redis.ts";
 import { command, makeRun } from "../fixture.ts";
 
-const NEEDING_A_RUN = ["robot", "status", "inspect", "faults", "stop", "clean"];
+const COMMANDS_REQUIRING_RUN = ["robot", "status", "inspect", "faults", "stop", "clean"];
 
 beforeAll(() => {
   delete process.env["HEARSAY_ROBOT"];
@@ -20,12 +20,15 @@ function expectOneLine(stderr: string): void {
 
 describe("usage errors exit with code 2", () => {
   const lines: [string[], RegExp][] = [
-    ...[...NEEDING_A_RUN, "kill"].map((name): [string[], RegExp] => [
+    ...[...COMMANDS_REQUIRING_RUN, "kill"].map((name): [string[], RegExp] => [
       [name],
       /missing required argument 'run'/,
     ]),
-    ...NEEDING_A_RUN.map((name): [string[], RegExp] => [[name, "../x"], /A run name must be/]),
-    ...NEEDING_A_RUN.map((name): [string[], RegExp] => [
+    ...COMMANDS_REQUIRING_RUN.map((name): [string[], RegExp] => [
+      [name, "../x"],
+      /A run name must be/,
+    ]),
+    ...COMMANDS_REQUIRING_RUN.map((name): [string[], RegExp] => [
       [name, "demo", "--wrong"],
       /unknown option '--wrong'/,
     ]),
@@ -82,7 +85,7 @@ describe("usage errors exit with code 2", () => {
 });
 
 describe("runtime errors exit with code 1", () => {
-  test.for([...NEEDING_A_RUN, "kill"])(
+  test.for([...COMMANDS_REQUIRING_RUN, "kill"])(
     "hearsay %s fails when the run does not exist",
     async (name) => {
       const run = freshRun();
@@ -93,7 +96,7 @@ describe("runtime errors exit with code 1", () => {
     },
   );
 
-  test.for([...NEEDING_A_RUN, "kill"])(
+  test.for([...COMMANDS_REQUIRING_RUN, "kill"])(
     "hearsay %s fails when Redis is unreachable",
     async (name) => {
       const more = name === "kill" ? ["r1"] : [];
@@ -107,7 +110,7 @@ describe("runtime errors exit with code 1", () => {
   );
 });
 
-test.for([...NEEDING_A_RUN, "kill"])("hearsay %s --help shows examples", async (name) => {
+test.for([...COMMANDS_REQUIRING_RUN, "kill"])("hearsay %s --help shows examples", async (name) => {
   const { code, stdout } = await command(name, "--help");
   expect(stdout).toMatch(
     new RegExp(`Examples:\\n  hearsay .*\\b${name}\\b|Examples:\\n.*\\n  hearsay ${name}`),

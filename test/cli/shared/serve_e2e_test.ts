@@ -17,7 +17,10 @@ interface ServedStore {
   readonly run: StoredRun;
 }
 
-/** Serves a store with one run, and places a secret file just outside it. */
+/**
+ * Serves a results directory that contains one run, and creates a file outside it that must not be
+ * served.
+ */
 async function serveFixture(): Promise<ServedStore> {
   const directory = tempDirectory();
   const dir = join(directory, "store");
@@ -54,7 +57,7 @@ function rawRequest(
 const RUN = "/echo/19700101T000000.000Z-7";
 
 describe("run index", () => {
-  test("lists verdict, seed, nodes, rate and messages, and links to the result files", async () => {
+  test("lists each run's verdict, seed and statistics, with links to its result files", async () => {
     const { url } = await serveFixture();
     const { text } = await rawRequest(url, "/");
     const row = /<tbody>([^]*)<\/tbody>/.exec(text)![1]!.replaceAll(/<[^>]*>|\s+/g, " ");
@@ -108,7 +111,7 @@ describe("serveStore", () => {
     expect(text).not.toContain("secret<");
   });
 
-  test("does not follow symlinks out of the store", async () => {
+  test("does not follow symlinks that point outside the results directory", async () => {
     const { url, dir } = await serveFixture();
     symlinkSync("../secret.txt", join(dir, "link"));
     symlinkSync("..", join(dir, "out"));
@@ -141,7 +144,7 @@ describe("serveStore", () => {
     expect((await rawRequest(url, "/nothing")).status).toBe(404);
   });
 
-  test("fails when the port is in use or the store does not exist", async () => {
+  test("fails when the port is in use or the results directory does not exist", async () => {
     const { url, dir } = await serveFixture();
     const port = Number(new URL(url).port);
     await expect(serveStore(dir, port, "127.0.0.1")).rejects.toThrow(
@@ -152,7 +155,7 @@ describe("serveStore", () => {
 });
 
 describe("hearsay serve", () => {
-  test("has examples in its help", () => {
+  test("includes examples in its help text", () => {
     let help = "";
     serveCommand()
       .configureOutput({ writeOut: (text) => (help += text) })

@@ -7,10 +7,13 @@ test.each([
   ["localhost:8081", "localhost", 8081],
   ["[::1]:0", "::1", 0],
   [":8081", "", 8081],
-])("parses %s", (text, host, port) => {
+])("parses %s into a host and port", (text, host, port) => {
   expect(address(text)).toEqual({ host, port });
 });
 
-test.each(["localhost", "localhost:", "localhost:65536", "localhost:x"])("rejects %s", (text) => {
-  expect(() => address(text)).toThrow("Expected host:port.");
-});
+test.each(["localhost", "localhost:", "localhost:65536", "localhost:x"])(
+  "rejects the invalid address %s",
+  (text) => {
+    expect(() => address(text)).toThrow("Expected host:port.");
+  },
+);

@@ -15,7 +15,7 @@ import { simulate } from "../../../coordinator/simulator/world/simulate.ts";
 import { fake, inFreshDirectory, planFile, scripted, sim } from "./fixture.ts";
 
 describe("hearsay sim with one seed", () => {
-  test("prints the outcome of the given seed", async () => {
+  test("prints the outcome of the simulation for the given seed", async () => {
     const { code, stdout, stderr } = await sim(["--seed", "7", "--robots", "5", "--words", "8"]);
     const outcome = simulate({
       ...DEFAULT_SCENARIO,
@@ -28,22 +28,22 @@ describe("hearsay sim with one seed", () => {
     expect(stdout).toMatch(/^simulated {3}seed 7, 5 robots, 8 words in \d+\.\d s: /);
     expect(stdout).toContain(`trace       ${outcome.traceHash}\n`);
     expect(stdout).toContain(
-      `messages    ${outcome.messages}, ${outcome.payloads} of them with words\n`,
+      `messages    ${outcome.messages}, ${outcome.payloads} of which carried words\n`,
     );
     expect(stdout).toContain("faults      none\n");
     expect(stdout).toContain("violations  none\n");
   });
 
-  test("reports how often each fault fired and warns about faults that never did", async () => {
+  test("reports how often each fault was injected and warns about faults that were never injected", async () => {
     const rules = [
       { kind: "loss", rate: 0.5 },
       { kind: "loss", rate: 0 },
     ] as const;
     const { code, stdout, stderr } = await sim(["--faults", planFile({ rules })]);
     expect(code).toBe(0);
-    expect(stdout).toMatch(/faults {6}drop 50 % of messages: fired \d+ times\n/);
-    expect(stdout).toMatch(/drop 0 % of messages: never fired\n/);
-    expect(stderr).toBe("hearsay: note: this fault never fired: drop 0 % of messages\n");
+    expect(stdout).toMatch(/faults {6}drop 50% of messages: fired \d+ times\n/);
+    expect(stdout).toMatch(/drop 0% of messages: never fired\n/);
+    expect(stderr).toBe("hearsay: note: this fault never fired: drop 0% of messages\n");
   });
 
   test("--trace prints every step as text or JSON lines without changing the trace hash", async () => {
@@ -54,7 +54,7 @@ describe("hearsay sim with one seed", () => {
     const { code, stdout } = await sim([...args, "--trace"]);
     expect(code).toBe(0);
     expect(stdout).toMatch(/^ +0\.000 ms {2}r1 starts generation 1 and knows /);
-    expect(stdout).toMatch(/is dropped: rule 1, drop 30 % of messages\n/);
+    expect(stdout).toMatch(/is dropped: rule 1, drop 30% of messages\n/);
     expect(stdout.endsWith(`\ntrace ${traceHash}\n`)).toBe(true);
     const lines = (await sim([...args, "--trace", "--json"])).stdout.trimEnd().split("\n");
     const steps = lines.map((line) => JSON.parse(line) as { kind: string });
@@ -75,7 +75,7 @@ describe("hearsay sim --seeds", () => {
     for (const jobs of ["1", "2"]) {
       const { code, stdout, stderr } = await sim([...args, "--jobs", jobs], fake);
       expect(code).toBe(0);
-      expect(stderr).toBe("hearsay: note: this fault never fired: truncate 10 % of messages\n");
+      expect(stderr).toBe("hearsay: note: this fault never fired: truncate 10% of messages\n");
       results.push(JSON.parse(stdout) as Record<string, unknown>);
     }
     expect(results[0]).toMatchObject({
@@ -93,7 +93,7 @@ describe("hearsay sim --seeds", () => {
       messages: 180,
       payloads: 120,
       faultsFired: { loss: 60, truncate: 0 },
-      neverFired: ["truncate 10 % of messages"],
+      neverFired: ["truncate 10% of messages"],
       quiescence: { done: 600, early: 30 },
       failures: 0,
       violations: [],
@@ -168,7 +168,7 @@ describe("hearsay sim failures", () => {
     });
   });
 
-  test("hashes a seed that is unsafe as a file name", async () => {
+  test("names the replay file after a hash of the seed if the seed is not a safe file name", async () => {
     inFreshDirectory();
     const { stdout } = await sim(["--seed", "5 ../x", ...scripted({ failing: [5] })], fake);
     expect(stdout).toMatch(/^replay: hearsay sim --replay runs\/sim-[0-9a-f]{16}\.json$/m);
@@ -186,17 +186,17 @@ describe("hearsay sim failures", () => {
 });
 
 describe("hearsay sim settings", () => {
-  test("ends faults after ten periods, at the end of the plan or at --fault-ms", async () => {
-    expect(await endOf("--loss", "0.1")).toBe(1000);
-    expect(await endOf("--loss", "0.1", "--gossip-ms", "50")).toBe(500);
-    expect(await endOf("--loss", "0.1", "--fault-ms", "70")).toBe(70);
+  test("stops injecting faults at --fault-ms, at the end of the fault plan, or after ten gossip intervals", async () => {
+    expect(await faultEndMs("--loss", "0.1")).toBe(1000);
+    expect(await faultEndMs("--loss", "0.1", "--gossip-ms", "50")).toBe(500);
+    expect(await faultEndMs("--loss", "0.1", "--fault-ms", "70")).toBe(70);
     const plan = {
       rules: [
         { kind: "loss", rate: 1, untilMs: 2500 },
         { kind: "loss", rate: 1, afterMs: 2000 },
       ],
     } as const;
-    expect(await endOf("--faults", planFile(plan))).toBe(3000);
+    expect(await faultEndMs("--faults", planFile(plan))).toBe(3000);
   });
 
   test.for([
@@ -228,7 +228,7 @@ const FLAGS: SimFlags = {
 };
 
 /** Returns the time at which faults end in a small run with these flags. */
-async function endOf(...args: string[]): Promise<number> {
+async function faultEndMs(...args: string[]): Promise<number> {
   const { stdout } = await sim(["--robots", "2", "--words", "1", "--trace", "--json", ...args]);
   const steps = stdout
     .trimEnd()

@@ -65,7 +65,7 @@ test.for([
   [{ plan: { rules: [{ kind: "mute", robots: ["r99"] }] } }, /unknown robot r99/],
   [{ robots: 1_000_000 }, /about 2.2 GB needed, 1.0 GB available/],
 ] as const)(
-  "validates a replayed scenario like command-line flags: %j",
+  "applies the command-line validation rules to a scenario from a replay file: %j",
   async ([changed, problem]) => {
     const scenario = { ...DEFAULT_SCENARIO, ...changed } as Scenario;
     const violation = { checker: "fake", atMs: 2, robot: 1, what: "bad" };
@@ -79,7 +79,7 @@ test.for([
 );
 
 describe("--model vector", () => {
-  test("reports the same run as text and as JSON", async () => {
+  test("reports the same results in text and JSON output", async () => {
     const args = ["--model", "vector", "--robots", "500", "--words", "3"];
     const { code, stdout } = await sim(args);
     expect(code).toBe(0);
@@ -95,7 +95,7 @@ describe("--model vector", () => {
     expect(stdout).toContain(`trace       ${String(json["traceHash"])}\n`);
   });
 
-  test("needs more rounds with update loss, and more still with loss of all messages", async () => {
+  test("converges more slowly when updates can be dropped, and slower still when any message can be dropped", async () => {
     const lossless = await roundsWith();
     const plan = planFile({ rules: [{ kind: "loss", rate: 0.5, carrying: "update" }] });
     const updates = await roundsWith("--faults", plan);
@@ -105,7 +105,7 @@ describe("--model vector", () => {
   });
 });
 
-/** Returns the rounds to convergence for 500 robots with these flags. */
+/** Returns the number of rounds that 500 robots need to converge with the given flags. */
 async function roundsWith(...args: string[]): Promise<number> {
   const { stdout } = await sim(["--model", "vector", "--robots", "500", "--json", ...args]);
   return (JSON.parse(stdout) as { rounds: { median: number } }).rounds.median;

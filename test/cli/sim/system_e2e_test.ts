@@ -10,7 +10,7 @@ import { inFreshDirectory, sim } from "./fixture.ts";
 
 const COUNTER = join(import.meta.dirname, "../../../docs/examples/counter.ts");
 
-test("finds the counter's bug and replays it from another directory", async () => {
+test("finds the bug in the example counter and replays the failure from another directory", async () => {
   const directory = inFreshDirectory();
   const found = await sim(["--system", COUNTER, "--swarm", "--seeds", "1..60", "--jobs", "1"]);
   expect(found.code).toBe(1);
@@ -44,7 +44,7 @@ test.each([
   expect(result.stderr).toContain(problem);
 });
 
-test("rejects secret-only options for a custom system", async () => {
+test("rejects options that require --system secret when a custom system is used", async () => {
   const result = await sim(["--system", COUNTER, "--words", "3"]);
   expect(result).toMatchObject({ code: 2, stderr: expect.stringContaining("--words") });
 });

@@ -25,7 +25,7 @@ async function test(...args: string[]): Promise<Finished & { readonly cwd: strin
 const correctNode = (name: string): string => join(NODES, "correct", `${name}.ts`);
 
 describe("hearsay test --module", () => {
-  it("prints VALID, saves all results and exits with 0 for a correct node", async () => {
+  it("prints VALID, saves all results and exits with code 0 for a correct node", async () => {
     const { code, stdout, stderr, cwd } = await test(...ECHO, "--module", correctNode("echo"));
     expect(stderr).toBe("");
     expect(code).toBe(0);
@@ -47,7 +47,7 @@ describe("hearsay test --module", () => {
     });
   });
 
-  it("explains the loss, saves a shrunk case and exits with 1 for a faulty node", async () => {
+  it("reports the lost data, saves a minimal failing case and exits with code 1 for a faulty node", async () => {
     const { code, stdout, cwd } = await test(...LOSSY_BROADCAST, "--seed", "1");
     expect(code).toBe(1);
     expect(stdout).toMatch(/^INVALID {2}broadcast on 5 nodes, seed 1/);
@@ -59,7 +59,7 @@ describe("hearsay test --module", () => {
     expect(again.stdout).toMatch(/^INVALID {2}broadcast/);
   });
 
-  it("applies a fault plan and shrinks its rules", async () => {
+  it("applies a fault plan and minimizes its rules when the test fails", async () => {
     const deaf = { kind: "deaf", robots: ["n1"], afterMs: 500 };
     const faults = JSON.stringify({ rules: [{ kind: "slow", delayMs: 3 }, deaf] });
     const { stdout, cwd } = await test(
@@ -180,7 +180,7 @@ describe("Maelstrom-compatible flags", () => {
 });
 
 describe("misbehaving modules", () => {
-  it("names the node and terminates on an infinite loop", async () => {
+  it("terminates the test and reports which node is stuck in an infinite loop", async () => {
     const { code, stderr } = await testSource(
       `export default (node) => node.on("echo", () => { for (;;); });`,
     );
@@ -300,13 +300,16 @@ describe("usage", () => {
       ["--faults", `{"rules":[{"kind":"clock-skew","skewMs":5}]}`, "--bin", "x"],
       /rules\[0\] \(clock-skew\) is not supported for nodes: processes use the system clock/,
     ],
-  ])("prints a one-line error and exits with 2 for %j", async (args, expected) => {
-    const { code, stdout, stderr } = await test(...args);
-    expect(stderr).toMatch(expected);
-    expect(stderr.trim().split("\n")).toHaveLength(1);
-    expect(stdout).toBe("");
-    expect(code).toBe(2);
-  });
+  ])(
+    "prints a one-line error and exits with code 2 for the arguments %j",
+    async (args, expected) => {
+      const { code, stdout, stderr } = await test(...args);
+      expect(stderr).toMatch(expected);
+      expect(stderr.trim().split("\n")).toHaveLength(1);
+      expect(stdout).toBe("");
+      expect(code).toBe(2);
+    },
+  );
 
   it("includes examples in --help", async () => {
     const { code, stdout } = await test("--help");

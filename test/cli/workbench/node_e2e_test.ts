@@ -93,7 +93,7 @@ describe("load errors", () => {
     expect(node.stdout()).toBe("");
   });
 
-  it("exits with 2 for a missing file, a directory or no argument", async () => {
+  it("exits with code 2 when the program argument is omitted, does not exist or is a directory", async () => {
     expect(await hearsay(["node", "./nowhere.ts"])).toEqual({
       code: 2,
       stdout: "",
@@ -111,7 +111,7 @@ describe("load errors", () => {
 });
 
 describe("program lookup", () => {
-  it("prefers a named program to a file and loads it on demand", async () => {
+  it("prefers a built-in program to a file with the same name and loads it on demand", async () => {
     const requested: string[] = [];
     const named = {
       echo: {

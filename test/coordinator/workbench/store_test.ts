@@ -10,7 +10,7 @@ const NOW = new Date("2026-11-20T20:13:03.123Z");
 const ECHO = { workload: "echo", seed: "7" } as const;
 
 describe("openStore", () => {
-  test("names the directory by workload, time and seed, and updates latest", async () => {
+  test("names the directory after the workload, time and seed, and updates the 'latest' link", async () => {
     const dir = tempDirectory();
     const run = await openStore(dir, ECHO, NOW);
     expect(run.path).toBe(join(dir, "echo", "20261120T201303.123Z-7"));

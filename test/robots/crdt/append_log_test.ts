@@ -16,7 +16,8 @@ import { testCrdtLaws } from "../../support/crdt_laws.ts";
 const recordOf = (offset: number): Uint8Array => Uint8Array.of(offset, offset * 3);
 
 /**
- * Writes every record below `end`. A gap on all replicas would keep the version vectors incomplete.
+ * Writes a record at every offset below `end`. If an offset were missing on all replicas, their
+ * version vectors could never advance past it.
  */
 const fill = (log: string, end: number) => (logs: AppendLog) => {
   for (let offset = 0; offset < end; offset++) logs.putAt(log, offset, recordOf(offset));
@@ -69,7 +70,7 @@ describe("AppendLog records", () => {
     expect(logs.poll("x", 0, 1)).toEqual([[0, recordOf(1)]]);
   });
 
-  test("polls in order up to the limit and reports the first gap as the contiguous end", () => {
+  test("poll() returns records in order up to the limit, and contiguousEnd() returns the first missing offset", () => {
     fc.assert(
       fc.property(
         fc.uniqueArray(fc.nat(20), { maxLength: 20, size: "max" }),
@@ -101,7 +102,7 @@ describe("AppendLog records", () => {
 });
 
 describe("AppendLog commits", () => {
-  test("never decreases the committed offset on a commit or a join", () => {
+  test("never decreases the committed offset, whether by a local commit or by a merge", () => {
     const a = new AppendLog();
     const b = new AppendLog();
     expect([a.commit("x", 0), a.commit("x", 4), a.commit("x", 4), a.commit("x", 3)]).toEqual([
@@ -124,7 +125,7 @@ describe("AppendLog commits", () => {
     expect([...logs.keys()]).toEqual(["cx", "rc/a0", "rx/a0"]);
   });
 
-  test("versions commits separately from records and without gaps", () => {
+  test("tracks the versions of commits separately from those of records, with no gaps", () => {
     const logs = new AppendLog();
     logs.commit("x", 7);
     logs.putAt("x", 2, recordOf(2));
@@ -174,7 +175,7 @@ describe("AppendLog offsets", () => {
   });
 });
 
-test("ignores a peer's version claim for records that have not arrived", () => {
+test("does not mark missing records as seen when adopting a peer's version vector", () => {
   const logs = new AppendLog();
   logs.versions.adopt(new Map([["rx", 9]]));
   expect(logs.contiguousEnd("x")).toBe(0);

@@ -7,7 +7,10 @@ import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { Bitset } from "../../../robots/crdt/bitset.ts";
 
-/** Generates a size, biased toward byte and word boundaries, and valid indexes for it. */
+/**
+ * Generates a bitset size, biased toward byte and word boundaries, together with valid indexes for
+ * that size.
+ */
 const sized = fc
   .oneof(fc.nat(70), fc.constantFrom(31, 32, 33, 63, 64, 65, 96, 97, 1000))
   .chain((size) =>
@@ -53,7 +56,7 @@ test("behaves like a Set of numbers", () => {
   );
 });
 
-test("computes the difference from a set of any size", () => {
+test("computes the set difference between bitsets of any two sizes", () => {
   fc.assert(
     fc.property(sized, sized, ([size, local], [otherSize, remote]) => {
       const difference = ascending(local).filter((index) => !remote.includes(index));
@@ -66,7 +69,7 @@ test("computes the difference from a set of any size", () => {
 
 describe("nextBeyond()", () => {
   test.each([0, 1, 31, 32, 33, 64, 65, 96, 97])(
-    "matches a linear search from every start index for size %d",
+    "matches a linear search from every start index in a bitset of size %d",
     (size) => {
       const below =
         size === 0 ? fc.constant([]) : fc.array(fc.nat(size - 1), { maxLength: 2 * size });
@@ -98,7 +101,7 @@ describe("nextBeyond()", () => {
   });
 
   test.each([1, 31, 32, 33, 64, 65, 97])(
-    "finds the only set bit at every position for size %d",
+    "finds a single set bit at any position in a bitset of size %d",
     (size) => {
       for (let index = 0; index < size; index++) {
         const one = bitset(size, [index]);
@@ -166,7 +169,7 @@ describe("snapshot()", () => {
     expect([...before.values()]).toEqual([1, 40]);
   });
 
-  test("compares and encodes like the original", () => {
+  test("returns a copy that gives the same comparison results and encoding as the original", () => {
     fc.assert(
       fc.property(sized, sized, ([size, local], [otherSize, remote]) => {
         const [a, b] = [bitset(size, local), bitset(otherSize, remote)];
@@ -183,28 +186,31 @@ describe("snapshot()", () => {
   test.each([
     ["originals and clones", false],
     ["originals, clones and snapshots", true],
-  ])("isolates copies under interleaved additions to %s", (_name, alsoToSnapshots) => {
-    fc.assert(
-      fc.property(anySteps, ({ size, steps }) => {
-        const sets = [{ set: new Bitset(size), model: new Set<number>(), open: true }];
-        for (const { of, act } of steps) {
-          const { set, model, open } = sets[of % sets.length]!;
-          if (typeof act === "string") {
-            const taken = { set: set[act](), model: new Set(model) };
-            sets.push({ ...taken, open: alsoToSnapshots || act === "clone" });
-          } else if (open) {
-            expect(set.add(act)).toBe(!model.has(act));
-            model.add(act);
+  ])(
+    "keeps all copies independent when bits are added to %s in any order",
+    (_name, alsoToSnapshots) => {
+      fc.assert(
+        fc.property(anySteps, ({ size, steps }) => {
+          const sets = [{ set: new Bitset(size), model: new Set<number>(), open: true }];
+          for (const { of, act } of steps) {
+            const { set, model, open } = sets[of % sets.length]!;
+            if (typeof act === "string") {
+              const taken = { set: set[act](), model: new Set(model) };
+              sets.push({ ...taken, open: alsoToSnapshots || act === "clone" });
+            } else if (open) {
+              expect(set.add(act)).toBe(!model.has(act));
+              model.add(act);
+            }
+            for (const each of sets) {
+              expect([...each.set.values()]).toEqual(ascending(each.model));
+              expect(each.set.count).toBe(each.model.size);
+            }
           }
-          for (const each of sets) {
-            expect([...each.set.values()]).toEqual(ascending(each.model));
-            expect(each.set.count).toBe(each.model.size);
-          }
-        }
-      }),
-      { numRuns: 500 },
-    );
-  });
+        }),
+        { numRuns: 500 },
+      );
+    },
+  );
 });
 
 describe("Bitset encoding", () => {
@@ -232,7 +238,7 @@ describe("Bitset encoding", () => {
     expect([decoded!.count, decoded!.full]).toEqual([size, true]);
   });
 
-  test("decodes arbitrary bytes only if they fit the size", () => {
+  test("decodes arbitrary bytes only if they fit within the bitset's size", () => {
     fc.assert(
       fc.property(fc.nat(80), fc.uint8Array({ maxLength: 12 }), (size, bytes) => {
         const bits = [...bytes].flatMap((byte, i) =>
@@ -245,14 +251,14 @@ describe("Bitset encoding", () => {
     );
   });
 
-  test("accepts the last valid bit and rejects the first bit beyond the size", () => {
+  test("decodes the highest valid bit and rejects the first bit beyond the bitset's size", () => {
     expect(Bitset.fromBytes(9, Uint8Array.of(0, 0b10))).toBeUndefined();
     expect(Bitset.fromBytes(9, Uint8Array.of(0, 0b01))!.has(8)).toBe(true);
     expect(Bitset.fromBytes(8, Uint8Array.of(0, 0))).toBeUndefined();
   });
 });
 
-test("restores a suspended set without modifying earlier snapshots", () => {
+test("resume() restores the bits saved by suspend() without modifying earlier snapshots", () => {
   fc.assert(
     fc.property(fc.integer({ min: 1, max: 100 }), fc.array(fc.nat(99)), (size, indexes) => {
       const [set, other] = [new Bitset(size), new Bitset(size)];

@@ -88,7 +88,7 @@ describe("varint encoding", () => {
     }
     for (const bytes of [
       "808000",
-      "ffffffffffffff10", // 2^53
+      "ffffffffffffff10", // Encodes 2^53, the first unsafe integer.
       "ffffffffffffff7f",
       "ffffffffffffff8f00",
       "808080808080808001",
@@ -98,7 +98,7 @@ describe("varint encoding", () => {
     }
   });
 
-  test("accepts random bytes only if they are canonical", () => {
+  test("accepts random bytes only if they are a canonical varint encoding", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 9 }), (bytes) => {
         const reader = new ByteReader(bytes);
@@ -175,7 +175,7 @@ test("returns zero or empty values for every read after an error", () => {
     (reader) => reader.fail(),
     (reader) => reader.raw(100),
     (reader) => reader.bytes(), // The length prefix is 5, but only 3 bytes remain.
-    (reader) => reader.count(2), // 5 items of 2 bytes do not fit.
+    (reader) => reader.count(2), // Five items of 2 bytes each exceed the remaining input.
     (reader) => reader.text(),
   ];
   for (const fault of faults) {
@@ -207,7 +207,7 @@ test("never throws or reads past the end on random input", () => {
   );
 });
 
-test("returns views from the reader and a copy from finish()", () => {
+test("ByteReader returns views of its input, whereas ByteWriter.finish() returns a copy", () => {
   const message = Uint8Array.of(1, 5);
   const view = new ByteReader(message).bytes();
   message[1] = 6;

@@ -39,7 +39,8 @@ test("entryId hashes a view and a copy identically", () => {
 
 test("flipping an input bit flips each ID bit about half the time", () => {
   const random = seededRandom("avalanche");
-  // At this sample size, a rate of 0.45 has a probability of about 10^-9.
+  // With this many samples, the chance that an unbiased bit flips only 45% of the time is about
+  // 10^-9.
   const samples = 4_000;
   for (const length of [3, 4, 9]) {
     for (let bit = 0; bit < 8 * length; bit++) {
@@ -83,7 +84,7 @@ test("200,000 short strings produce no full ID collisions and few 32-bit collisi
 test("mix32 maps distinct inputs to distinct outputs", () => {
   const mixed = new Set<number>();
   for (let i = 0; i < 2 ** 16; i++) mixed.add(mix32(i)).add(mix32(i << 16));
-  // 0 is in both series.
+  // The input 0 occurs twice, as both `i` and `i << 16`.
   expect(mixed.size).toBe(2 ** 17 - 1);
 });
 

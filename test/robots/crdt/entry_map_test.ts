@@ -122,7 +122,7 @@ describe("EntryMap.join", () => {
   });
 });
 
-test("reports an obsolete entry as known without storing it", () => {
+test("returns 'known' for an obsolete entry and does not store it", () => {
   const { map, changes } = createWatchedMap();
   expect(map.check(entryOf("k", 0), 9)).toBe("known");
   expect(map.join(entryOf("k", 0), 9)).toBe("known");

@@ -112,7 +112,7 @@ describe("EventLog delivery", () => {
     expect(appendEvent(cal).after).toEqual(new Map([["ann", 2]]));
   });
 
-  test("lists an author's latest event even if another dependency implies an earlier one", () => {
+  test("records a dependency on an author's latest event when only an earlier one is covered transitively", () => {
     const ann = new EventLog("ann");
     const bob = new EventLog("bob");
     const cal = new EventLog("cal");
@@ -127,7 +127,7 @@ describe("EventLog delivery", () => {
     expect(appendEvent(bob).after).toEqual(new Map(Object.entries({ ann: 2, cal: 1 })));
   });
 
-  test("does not depend on events that were received but not delivered", () => {
+  test("omits received but undelivered events from a new event's dependencies", () => {
     const ann = new EventLog("ann");
     const bob = new EventLog("bob");
     appendEvent(ann);
@@ -181,7 +181,7 @@ function runHistory(steps: Steps): { logs: EventLog[]; pasts: Map<string, Set<st
 }
 
 describe("EventLog with random histories", () => {
-  test("delivers each event after its causal past for any arrival order", () => {
+  test("delivers each event after all of its causal predecessors, whatever the arrival order", () => {
     fc.assert(
       fc.property(histories, fc.integer(), (steps, seed) => {
         const { logs, pasts } = runHistory(steps);
@@ -220,7 +220,7 @@ describe("EventLog with random histories", () => {
     );
   });
 
-  test("reports exactly the referenced but missing events as gaps", () => {
+  test("gaps() lists exactly the events that are referenced but have not arrived", () => {
     fc.assert(
       fc.property(histories, fc.integer(), fc.nat(20), (steps, seed, count) => {
         const { logs } = runHistory(steps);
@@ -272,7 +272,7 @@ describe("EventLog entries", () => {
     expect(new EventLog("z").join(entry, 0)).toBe("malformed");
   });
 
-  test("continues an author's sequence after restoring its events from a peer", () => {
+  test("continues an author's sequence numbers after restoring its events from a peer", () => {
     const ann = new EventLog("ann");
     const bob = new EventLog("bob");
     appendEvent(ann);
@@ -292,7 +292,7 @@ describe("EventLog entries", () => {
   });
 });
 
-test("ignores a peer's version claim for events that have not arrived", () => {
+test("does not mark missing events as seen when adopting a peer's version vector", () => {
   const log = new EventLog("z");
   log.versions.adopt(new Map([["ann", 5]]));
   expect(log.versions.seen()).toEqual(new Map());
@@ -300,7 +300,7 @@ test("ignores a peer's version claim for events that have not arrived", () => {
   expect(log.versions.beyond()).toEqual([{ origin: "ann", from: 3, to: 3 }]);
 });
 
-test("handles huge sequence numbers without scanning the gap", () => {
+test("handles a very large sequence number without iterating over the missing numbers below it", () => {
   const log = new EventLog("z");
   log.join(forgeEntry("ann", 1, { bob: 2 ** 52 }), 0);
   const far = new ByteWriter()

@@ -62,7 +62,7 @@ test("rejects an increment that would exceed 2^53 - 1", () => {
   expect(counter.countOf("a")).toBe(MAX - 1);
 });
 
-test("saturates the sum at 2^53 - 1 while per-node counts stay exact", () => {
+test("caps the counter value at 2^53 - 1 while per-node counts stay exact", () => {
   const counter = new GCounter("a");
   counter.increment(5);
   for (const node of ["b", "c", "d"]) counter.join(entryOf(node, MAX), 0);

@@ -1,4 +1,7 @@
-/** Tests generation names and the pruning of ended generations. */
+/**
+ * Tests how node generations (one per process start) are named, and how they are pruned after they
+ * end.
+ */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
@@ -12,7 +15,7 @@ import {
   parseGeneration,
 } from "../../../robots/crdt/generations.ts";
 
-test("a generation name round-trips its node ID and number", () => {
+test("parses the node ID and generation number back out of a generation name", () => {
   const ids = fc.stringMatching(/^[a-z0-9._]{1,8}$/);
   fc.assert(
     fc.property(ids, fc.maxSafeNat(), fc.maxSafeNat(), (id, generation, other) => {
@@ -27,7 +30,7 @@ test("a generation name round-trips its node ID and number", () => {
   );
 });
 
-test("prunes only the ended generations of the matching node", () => {
+test("prunes a node's ended generations but keeps later generations and other nodes", () => {
   const vector = new Map([["a.", 36]]);
   const names = ["a.1", "a.10", "a.11", "a.", "a", "a.b.1", "b.1", ".1", ""];
   expect(names.filter((name) => hasEnded(vector, name))).toEqual(["a.1", "a.10"]);

@@ -63,7 +63,7 @@ describe("HybridLogicalClock", () => {
     },
   );
 
-  test("throws when the eras are exhausted", () => {
+  test("throws when the era (the clock reset counter) would overflow", () => {
     const clock = new HybridLogicalClock("a");
     clock.observe({ era: WALL_MS_MAX, wallMs: WALL_MS_MAX, counter: COUNTER_MAX });
     expect(() => clock.next(WALL_MS_MAX)).toThrow(
@@ -122,7 +122,7 @@ describe("HybridLogicalClock", () => {
     );
   });
 
-  test("adopts a timestamp up to a minute ahead and starts a new era beyond that", () => {
+  test("adopts a timestamp up to a minute ahead, but resets to local time if it is further ahead", () => {
     const clock = new HybridLogicalClock("a");
     clock.observe({ era: 0, wallMs: FUTURE_MS_MAX + 10, counter: 0 });
     expect(clock.next(10)).toEqual({
@@ -143,7 +143,7 @@ describe("HybridLogicalClock", () => {
     expect(clock.next(10)).toEqual({ era: 0, wallMs: 10, counter: 8, node: "a" });
   });
 
-  test("starts a new era when the counter overflows", () => {
+  test("increments the timestamp's era field when the logical counter overflows", () => {
     const clock = new HybridLogicalClock("a");
     clock.observe({ era: 0, wallMs: 10, counter: COUNTER_MAX });
     expect(clock.next(10)).toEqual({ era: 1, wallMs: 10, counter: 0, node: "a" });
@@ -199,7 +199,7 @@ test("preserves causal order under arbitrary clock skew", () => {
 });
 
 describe("HlcTimestamp", () => {
-  test("sorts by era, wall time, counter and node", () => {
+  test("orders timestamps by their era, wallMs, counter and node fields, in that order", () => {
     const ascending: HlcTimestamp[] = [
       { era: 0, wallMs: 0, counter: 9, node: "z" },
       { era: 0, wallMs: 1, counter: 0, node: "a" },
@@ -224,7 +224,7 @@ describe("HlcTimestamp", () => {
     );
   });
 
-  test("isAhead detects an era that is impossible at the current time", () => {
+  test("isAhead detects a timestamp with more clock resets than could have occurred by now", () => {
     const stamp = { era: FUTURE_MS_MAX + 5, wallMs: 0, counter: 0, node: "a" };
     expect(isAhead(stamp, 5)).toBe(false);
     expect(isAhead(stamp, 4)).toBe(true);

@@ -44,7 +44,7 @@ describe("KvMap.causalContext", () => {
     ]);
   });
 
-  test("ignores claimed versions that no entry references", () => {
+  test("does not mark a peer's reported versions as seen if no entry references them", () => {
     const [a, b] = [new KvMap("a"), new KvMap("b")];
     b.set("x", ONE, 10);
     a.join(b.entry("x")!, 20);
@@ -56,7 +56,7 @@ describe("KvMap.causalContext", () => {
     expect([a.join(b.entry("x")!, 20), a.get("x")]).toEqual(["added", TWO]);
   });
 
-  test("adopts claimed versions that an entry's clock references", () => {
+  test("marks a peer's reported versions as seen if an entry's vector clock references them", () => {
     const [a, b, c] = [new KvMap("a"), new KvMap("b"), new KvMap("c")];
     b.set("x", ONE, 10);
     c.join(b.entry("x")!, 20);
@@ -66,7 +66,7 @@ describe("KvMap.causalContext", () => {
     expect(a.versions.seen()).toEqual(new Map(Object.entries({ b: 1, c: 1 })));
   });
 
-  test("removes a tombstone that a peer collected despite a concurrent write from a dead node", () => {
+  test("removes a tombstone that a peer has garbage-collected, even if a dead node wrote to the key concurrently", () => {
     const [a, b, c] = [new KvMap("a"), new KvMap("b"), new KvMap("c")];
     c.set("x", ONE, 5);
     const late = c.entry("x")!;
@@ -82,7 +82,7 @@ describe("KvMap.causalContext", () => {
     ).toEqual(["added", "added"]);
   });
 
-  test("retains the tombstone of a resurrected value when merging a peer's context", () => {
+  test("keeps the tombstone of a deleted value that reappeared, even after merging a peer's causal context", () => {
     const [a, b] = [new KvMap("a"), new KvMap("b")];
     a.set("x", ONE, 10);
     const old = a.entry("x")!;
@@ -102,7 +102,7 @@ describe("KvMap.causalContext", () => {
     expect([a.size, a.has("x"), b.size]).toEqual([1, false, 0]);
   });
 
-  test("still accepts a tombstone that is outside the stable cut", () => {
+  test("accepts a tombstone that is not yet causally stable", () => {
     const [a, b] = [new KvMap("a"), new KvMap("b")];
     b.set("x", ONE, 10);
     b.delete("x", 20);
@@ -124,7 +124,8 @@ describe("KvMap.causalContext", () => {
       context.subarray(0, -1),
       Uint8Array.of(...context, 0),
       Uint8Array.of(0, 0, 0, 0, 0),
-      // A collected version above the seen version, then a seen version of 0.
+      // In the first context, the `collected` version is out of range. In the second, the `seen`
+      // version is 0.
       Uint8Array.of(0, 0, 0, 1, 98, 1, 1, 98, 1, 2, 0),
       Uint8Array.of(0, 0, 0, 1, 98, 1, 1, 98, 0, 0, 0),
     ];

@@ -6,7 +6,7 @@
 import { describe, expect, test } from "vitest";
 import { encodeState } from "../../../robots/crdt/entries.ts";
 import { KvMap } from "../../../robots/crdt/kv_map.ts";
-import { RESURRECTED_COLLECTIONS } from "../../../robots/crdt/tombstone_collector.ts";
+import { GRACE_PERIOD_PASSES } from "../../../robots/crdt/tombstone_collector.ts";
 import { forgedWrite, KEYS, KvWorld, pull, seenBy } from "../../support/kv_world.ts";
 import { runs } from "../../support/runs.ts";
 
@@ -14,7 +14,7 @@ const ONE = Uint8Array.of(1);
 const TWO = Uint8Array.of(2);
 
 /** Number of simulations per test. */
-const SEEDS_EACH = runs(5, 20);
+const SEEDS_PER_TEST = runs(5, 20);
 
 function maps<const Names extends readonly string[]>(
   ...names: Names
@@ -58,7 +58,7 @@ describe("KvMap.collect", () => {
     expect(collected).toBeGreaterThan(15);
   });
 
-  test("retains a tombstone while a losing write may be in flight", () => {
+  test("retains a tombstone while a concurrent write that it overrides may still be in flight", () => {
     const [a, b, c] = maps("a", "b", "c");
     a.set("x", ONE, 10);
     syncAll(a, b, c);
@@ -88,14 +88,14 @@ describe("KvMap.collect", () => {
     a.delete("x", 20);
     pull(b, a);
     pull(a, b);
-    // c is dead, and no live replica has seen its first two writes.
+    // Replica c is dead, and no live replica has seen its first two writes.
     expect(a.collect(seenBy(a, b))).toBe(0);
     expect(b.join(late, 30)).toBe("known");
     syncAll(a, b, c);
     expect(a.collect(seenBy(a, b)), "c's writes have now been seen").toBe(1);
   });
 
-  test("waits for a newly joined replica but not for a dead one", () => {
+  test("waits for a newly joined replica to see a deletion, but does not wait for a dead replica", () => {
     const [a, b, c] = maps("a", "b", "c");
     a.set("x", ONE, 10);
     syncAll(a, b);
@@ -111,7 +111,9 @@ describe("KvMap.collect", () => {
   });
 });
 
-/** Sets up a deletion that a and b collected while c was offline. */
+/**
+ * Creates three replicas, of which a and b have garbage-collected a tombstone while c was offline.
+ */
 function collectWithoutC(): { all: [KvMap, KvMap, KvMap]; old: Uint8Array; tombstone: Uint8Array } {
   const all = maps("a", "b", "c") as [KvMap, KvMap, KvMap];
   const [a, b, c] = all;
@@ -121,14 +123,14 @@ function collectWithoutC(): { all: [KvMap, KvMap, KvMap]; old: Uint8Array; tombs
   b.delete("x", 20);
   const tombstone = b.entry("x")!;
   syncAll(a, b);
-  // c has been offline throughout and is considered dead.
+  // Replica c has been offline the whole time and is considered dead.
   expect([a, b].map((map) => map.collect(seenBy(a, b)))).toEqual([1, 1]);
   expect(c.size).toBe(0);
   return { all, old, tombstone };
 }
 
 describe("KvMap.collected", () => {
-  test("excludes versions that were claimed but not seen by all replicas", () => {
+  test("excludes versions that a peer reported but that not every replica has seen", () => {
     const [a, b] = maps("a", "b");
     a.versions.adopt(new Map([["c", 99]]));
     b.set("x", ONE, 10);
@@ -137,7 +139,7 @@ describe("KvMap.collected", () => {
     expect(a.collected).toEqual(new Map([["b", 1]]));
   });
 
-  test("excludes locally unseen versions even if seenBy omits the local node", () => {
+  test("excludes versions that the local node has not seen, even if seenBy omits that node", () => {
     const [a, b, c] = maps("a", "b", "c");
     b.set("x", ONE, 10);
     syncAll(b, c);
@@ -164,7 +166,7 @@ describe("KvMap after tombstone collection", () => {
     expect([a.has("x"), a.liveCount, a.history("x")?.deleted]).toEqual([false, 0, true]);
     syncAll(a, b);
     expect([a.has("x"), b.has("x")]).toEqual([false, false]);
-    for (let i = 0; i <= RESURRECTED_COLLECTIONS; i++) a.collect(seenBy(a, b));
+    for (let i = 0; i <= GRACE_PERIOD_PASSES; i++) a.collect(seenBy(a, b));
     expect([a.size, b.size]).toEqual([0, 0]);
   });
 
@@ -189,7 +191,7 @@ describe("KvMap after tombstone collection", () => {
     }
   });
 
-  test("does not store a collected tombstone again for an absent key", () => {
+  test("ignores a tombstone that arrives again after it was garbage-collected", () => {
     const { all, tombstone } = collectWithoutC();
     expect([all[0].join(tombstone, 30), all[0].size]).toEqual(["known", 0]);
   });
@@ -204,7 +206,7 @@ describe("KvMap after tombstone collection", () => {
     expect(c.has("x"), "b no longer has the tombstone").toBe(true);
     pull(c, a);
     expect([a, b, c].map((map) => map.has("x"))).toEqual([false, false, false]);
-    for (let i = 0; i <= RESURRECTED_COLLECTIONS; i++) {
+    for (let i = 0; i <= GRACE_PERIOD_PASSES; i++) {
       syncAll(a, b, c);
       for (const map of all) map.collect(seenBy(...all));
     }
@@ -223,7 +225,7 @@ describe("KvMap after tombstone collection", () => {
     expect(a.history("x")).toMatchObject({ clock: new Map([["a", 3]]), contested: false });
   });
 
-  test("accepts a new write to the key from a returning replica", () => {
+  test("accepts a new write to the deleted key from a replica that comes back online", () => {
     const { all, old } = collectWithoutC();
     const [a, b, c] = all;
     c.join(old, 30);
@@ -250,7 +252,7 @@ describe("KvMap after tombstone collection", () => {
     const [a, b] = all;
     const sizes: number[] = [];
     a.join(old, 30);
-    for (let i = 0; i < RESURRECTED_COLLECTIONS; i++) {
+    for (let i = 0; i < GRACE_PERIOD_PASSES; i++) {
       a.collect(seenBy(a, b));
       sizes.push(a.size);
     }
@@ -259,7 +261,7 @@ describe("KvMap after tombstone collection", () => {
     expect([new Set(sizes), a.size]).toEqual([new Set([1]), 1]);
   });
 
-  test("cancels the grace period when the key is written and deleted again", () => {
+  test("cancels the tombstone's grace period when the key is written and deleted again", () => {
     const { all, old } = collectWithoutC();
     const [a, b] = all;
     a.join(old, 30);
@@ -271,7 +273,7 @@ describe("KvMap after tombstone collection", () => {
 });
 
 describe("KvMap timestamp validation", () => {
-  test("rejects a resurrected write with an impossible era without advancing the clock", () => {
+  test("rejects a deleted write that reappears with an impossible future timestamp, without advancing the clock", () => {
     const [a] = collectWithoutC().all;
     for (const value of [9, undefined]) {
       expect(a.join(forgedWrite(30, "a", [["a", 1]], value, 4.4e15), 30)).toBe("ahead");
@@ -280,7 +282,7 @@ describe("KvMap timestamp validation", () => {
     expect(new KvMap("r").join(a.entry("z")!, 50)).toBe("added");
   });
 
-  test("rejects joins and writes when nowMs is NaN", () => {
+  test("rejects both remote entries and local writes when nowMs is NaN", () => {
     const [a, b] = maps("a", "b");
     a.set("x", ONE, 10);
     expect(b.join(a.entry("x")!, Number.NaN)).toBe("ahead");
@@ -292,10 +294,10 @@ describe("KvMap timestamp validation", () => {
 describe("KvMap under random faults", () => {
   let collected = 0;
 
-  test.each(Array.from({ length: 20 }, (_, at) => at * SEEDS_EACH))(
-    "converges without resurrecting or losing values (seeds from %d)",
+  test.each(Array.from({ length: 20 }, (_, at) => at * SEEDS_PER_TEST))(
+    "converges without resurrecting or losing values (starting at seed %d)",
     (from) => {
-      for (let seed = from; seed < from + SEEDS_EACH; seed++) {
+      for (let seed = from; seed < from + SEEDS_PER_TEST; seed++) {
         const world = new KvWorld(seed);
         world.run();
         const [first] = world.all as [KvMap, ...KvMap[]];
@@ -324,8 +326,8 @@ describe("KvMap under random faults", () => {
     },
   );
 
-  test("the simulations exercised tombstone collection", () => {
-    expect(collected).toBeGreaterThan(50 * SEEDS_EACH);
+  test("tombstones were garbage-collected during the preceding simulations", () => {
+    expect(collected).toBeGreaterThan(50 * SEEDS_PER_TEST);
   });
 });
 

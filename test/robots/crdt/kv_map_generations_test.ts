@@ -1,4 +1,6 @@
-/** Tests that pruning ended generations does not change the behavior of KvMap. */
+/**
+ * Tests that KvMap behaves the same after it prunes the version metadata of a node's previous runs.
+ */
 import { describe, expect, test } from "vitest";
 
 import { KvMap } from "../../../robots/crdt/kv_map.ts";
@@ -7,8 +9,8 @@ import { pull, seenBy } from "../../support/kv_world.ts";
 const ONE = Uint8Array.of(1);
 
 /**
- * Creates the second generation of a and a peer b, both synced with a's first generation. `old` is
- * the first generation's write to x.
+ * Creates a restarted node `a` and a peer `b`, both of which have the writes that `a` made before
+ * the restart. `old` is the write to key x from before the restart.
  */
 function setUp(): { a: KvMap; b: KvMap; old: Uint8Array } {
   const first = new KvMap("a.1");
@@ -32,7 +34,7 @@ function settle(a: KvMap, b: KvMap): void {
 }
 
 describe("KvMap.forgetGenerations", () => {
-  test("propagates the pruning to peers and leaves nothing to collect", () => {
+  test("causes peers to prune the same version metadata and leaves no garbage collection pending", () => {
     const { a, b } = setUp();
     expect([a.forgetGenerations("a", 1), a.forgetGenerations("a", 1)]).toEqual([true, false]);
     expect([a.isCollected, b.isCollected]).toEqual([false, true]);
@@ -46,7 +48,7 @@ describe("KvMap.forgetGenerations", () => {
     }
   });
 
-  test("keeps a key deleted when a pruned generation's write arrives again", () => {
+  test("keeps a key deleted when a write from before a restart arrives again after its metadata was pruned", () => {
     const { a, b, old } = setUp();
     a.delete("x", 20);
     a.forgetGenerations("a", 1);
@@ -56,7 +58,7 @@ describe("KvMap.forgetGenerations", () => {
     expect([b.has("x"), b.has("y")]).toEqual([false, true]);
   });
 
-  test("removes pruned generations from clocks without marking writes as contested", () => {
+  test("removes a node's previous runs from vector clocks without reporting false conflicts", () => {
     const { a, b } = setUp();
     a.set("x", ONE, 20);
     expect([...a.history("x")!.clock.keys()]).toEqual(["a.1", "a.2"]);
@@ -74,7 +76,7 @@ describe("KvMap.forgetGenerations", () => {
   });
 });
 
-test("takeOver reassigns an earlier generation's writes without changing which write wins", () => {
+test("takeOver reassigns writes made before a restart without changing which write wins", () => {
   const [first, other] = [new KvMap("a.1"), new KvMap("b.1")];
   for (const key of ["x", "y", "z"]) first.set(key, ONE, 10);
   first.delete("z", 11);
@@ -85,7 +87,7 @@ test("takeOver reassigns an earlier generation's writes without changing which w
   pull(next, other);
   expect([next.get("x"), next.get("y"), next.has("z")]).toEqual([Uint8Array.of(2), ONE, false]);
   for (const key of ["y", "z"]) expect(next.history(key)!.stamp.node).toBe("a.2");
-  // A replica that has the original writes learns their new owner.
+  // After syncing, a replica that has the original writes attributes them to the restarted node.
   pull(first, next);
   expect(first.history("y")!.stamp.node).toBe("a.2");
 });

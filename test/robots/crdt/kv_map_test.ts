@@ -161,7 +161,7 @@ describe("KvMap with clock skew", () => {
     expect(a.set("x", Uint8Array.of(1), 30).wallMs, "the peer's clock does not jump").toBe(30);
   });
 
-  test("orders a new write after a tombstone known only from a peer's context", () => {
+  test("timestamps a new write later than a deletion that a peer has already garbage-collected", () => {
     const [a, b, c] = [new KvMap("a"), new KvMap("b"), new KvMap("c")];
     a.set("x", Uint8Array.of(1), DAY_MS);
     a.delete("x", DAY_MS);
@@ -196,7 +196,7 @@ describe("KvMap with clock skew", () => {
     expect([a.get("x"), b.get("x")]).toEqual([Uint8Array.of(1), Uint8Array.of(1)]);
   });
 
-  test("never lets a write lose to its causal predecessor under any skew", () => {
+  test("never lets a write lose to its causal predecessor, whatever the clock skew", () => {
     const step = fc.record({
       at: fc.nat(2),
       from: fc.option(fc.nat(2), { nil: undefined }),
@@ -230,7 +230,7 @@ describe("KvMap with clock skew", () => {
 });
 
 describe("KvMap vector clocks", () => {
-  test("records observed writes using one sequence per node across all keys", () => {
+  test("numbers each node's writes across all keys and records observed writes in the vector clock", () => {
     const [a, b] = pair();
     a.set("y", Uint8Array.of(1), 10);
     a.set("x", Uint8Array.of(1), 10);
@@ -254,7 +254,7 @@ describe("KvMap vector clocks", () => {
     expect(b.history("x")!.contested).toBe(false);
   });
 
-  test("includes a known losing write in the next write's clock", () => {
+  test("includes a write that lost a conflict in the vector clock of the next write", () => {
     const [a, b] = pair();
     a.set("x", Uint8Array.of(1), 10);
     b.set("x", Uint8Array.of(2), 20);
@@ -266,7 +266,7 @@ describe("KvMap vector clocks", () => {
 });
 
 describe("KvMap.versions", () => {
-  test("ignores a peer's claim to have seen future local writes", () => {
+  test("ignores a peer's claim to have seen writes that this node has not made yet", () => {
     const map = new KvMap("a");
     map.set("x", Uint8Array.of(1), 10);
     map.versions.markReferenced("b", 9);
@@ -278,7 +278,7 @@ describe("KvMap.versions", () => {
     expect(map.versions.seen().get("b")).toBe(9);
   });
 
-  test("continues the version sequence after restoring local writes from a peer", () => {
+  test("continues its version numbers after restoring its own writes from a peer", () => {
     const [a, b] = pair();
     a.set("x", Uint8Array.of(1), 10);
     a.set("x", Uint8Array.of(2), 10);
@@ -293,7 +293,7 @@ describe("KvMap.versions", () => {
     expect(restarted.versions.seen()).toEqual(new Map([["a", 3]]));
   });
 
-  test("treats superseded versions as a gap until the peer's vector is adopted", () => {
+  test("treats overwritten versions as missing until it adopts the peer's version vector", () => {
     const [a, b] = pair();
     for (const key of ["x", "y", "x", "z"]) a.set(key, Uint8Array.of(1), 10);
     push(a, b, 10);
@@ -309,7 +309,7 @@ describe("KvMap.versions", () => {
     ]);
   });
 
-  test("fills a gap when a superseded write arrives late", () => {
+  test("marks a missing version as seen when the write arrives after being overwritten", () => {
     const [a, b] = pair();
     a.set("x", Uint8Array.of(1), 10);
     const late = a.entry("x")!;
@@ -318,7 +318,7 @@ describe("KvMap.versions", () => {
     expect([b.join(late, 10), b.versions.seen()]).toEqual(["known", new Map([["a", 2]])]);
   });
 
-  test("handles the maximum version and blocks writes only on the node that reached it", () => {
+  test("rejects further writes only on the node that has reached the maximum version number", () => {
     const last = Number.MAX_SAFE_INTEGER;
     const map = new KvMap("a");
     map.join(forged(5, "b", [["b", last]], 1), 5);

@@ -1,5 +1,5 @@
 /**
- * Tests how KvMap handles tied and malformed writes from faulty nodes.
+ * Tests how KvMap handles writes from faulty nodes that are malformed or have identical timestamps.
  *
  * @module
  */
@@ -24,7 +24,7 @@ describe("KvMap writes from a faulty node", () => {
     2,
   );
 
-  test("breaks timestamp ties by deletion, type and value, then merges clocks, in any join order", () => {
+  test("resolves writes with identical timestamps to the same value and vector clock in any merge order", () => {
     for (const [entries, winner] of [
       [[value, greater], greater],
       [[greater, text], text],
@@ -74,7 +74,7 @@ describe("KvMap writes from a faulty node", () => {
   });
 });
 
-test("reusing a joined Buffer leaves the stored value intact", () => {
+test("keeps the stored value intact when the Buffer passed to join() is reused", () => {
   const [a, b] = [new KvMap("a"), new KvMap("b")];
   a.set("x", Uint8Array.of(1, 2, 3), 0);
   const entry = Buffer.from(a.entry("x")!);

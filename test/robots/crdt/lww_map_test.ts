@@ -83,7 +83,7 @@ test("converges to the last write or deletion of each key", () => {
   );
 });
 
-test("does not resurrect a key from a replica that missed the deletion", () => {
+test("does not resurrect a key when merging with a replica that missed the deletion", () => {
   const online = new LwwMap("a");
   const offline = new LwwMap("b");
   online.set("k", Uint8Array.of(1), 1);
@@ -105,7 +105,7 @@ test("deleting an absent key supersedes older writes that arrive later", () => {
   expect(b.get("k")).toEqual(Uint8Array.of(2));
 });
 
-test("breaks a timestamp tie in favor of a deletion, then the greater value", () => {
+test("breaks a timestamp tie in favor of a deletion, or otherwise the greater value", () => {
   const stamp = { era: 0, wallMs: 1, counter: 0, node: "a" };
   const ascending = [entryOf(stamp, []), entryOf(stamp, [0]), entryOf(stamp, [9]), entryOf(stamp)];
   for (const [at, lesser] of ascending.entries()) {
@@ -119,7 +119,7 @@ test("breaks a timestamp tie in favor of a deletion, then the greater value", ()
   }
 });
 
-test("rejects an impossible era without changing the state or clock", () => {
+test("rejects a timestamp impossibly far in the future without changing the state or clock", () => {
   const map = new LwwMap("a");
   map.set("k", Uint8Array.of(1), 100);
   const far = entryOf({ era: FUTURE_MS_MAX + 101, wallMs: 0, counter: 0, node: "b" });
@@ -133,7 +133,7 @@ test("rejects an impossible era without changing the state or clock", () => {
   });
 });
 
-test("timestamps a write later than all received writes, across keys", () => {
+test("gives a new write a later timestamp than every received write, including writes to other keys", () => {
   const map = new LwwMap("a");
   map.join(entryOf({ era: 0, wallMs: 500, counter: 7, node: "b" }, [1]), 100);
   expect(map.set("other", Uint8Array.of(1), 100)).toEqual({
@@ -144,7 +144,7 @@ test("timestamps a write later than all received writes, across keys", () => {
   });
 });
 
-test("rejects an entry with an invalid presence tag", () => {
+test("rejects an entry whose tag is neither 'present' nor 'deleted'", () => {
   const stamp = { era: 0, wallMs: 1, counter: 0, node: "a" };
   expect(new LwwMap("a").join(entryOf(stamp, [1], 2), 1)).toBe("malformed");
   expect(new LwwMap("a").join(entryOf(stamp, [1], 0), 1)).toBe("malformed");

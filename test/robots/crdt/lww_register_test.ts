@@ -90,7 +90,7 @@ test("breaks a timestamp tie in favor of the lexicographically greater value", (
   }
 });
 
-test("accepts a far-future value and lets the next write supersede it at local time", () => {
+test("accepts a write from a clock far ahead, then overwrites it with a write timestamped at local time", () => {
   const register = new LwwRegister("a");
   const far = entryOf({ era: 0, wallMs: WALL_MS_MAX, counter: 0, node: "b" }, 1);
   expect([register.join(far, 100), register.get()]).toEqual(["added", Uint8Array.of(1)]);
@@ -98,25 +98,25 @@ test("accepts a far-future value and lets the next write supersede it at local t
   expect([register.join(far, 100), register.get()]).toEqual(["known", Uint8Array.of(2)]);
 });
 
-test("rejects an impossible era until local time catches up", () => {
+test("rejects a timestamp impossibly far in the future until local time catches up", () => {
   const register = new LwwRegister("a");
   const far = entryOf({ era: FUTURE_MS_MAX + 101, wallMs: 0, counter: 0, node: "b" }, 1);
   expect(register.join(far, 100)).toBe("ahead");
   expect(register.get()).toBeUndefined();
   expect(register.set(Uint8Array.of(2), 100).era).toBe(0);
   expect(register.join(far, 101)).toBe("added");
-  // Once stored, the entry is known regardless of `nowMs`.
+  // Once the entry is stored, joining it again returns "known" regardless of `nowMs`.
   expect(register.join(far, 0)).toBe("known");
 });
 
-test("reports an older value as known even if the local clock is far behind", () => {
+test("returns 'known' for an older write even if the local clock is far behind", () => {
   const register = new LwwRegister("a");
   register.set(Uint8Array.of(1), 10 * FUTURE_MS_MAX);
   const old = entryOf({ era: 0, wallMs: 5 * FUTURE_MS_MAX, counter: 0, node: "b" }, 1);
   expect(register.join(old, 0)).toBe("known");
 });
 
-test("supersedes the highest timestamp that a peer can send", () => {
+test("can overwrite a value that has the highest timestamp a peer can send", () => {
   const register = new LwwRegister("a");
   const [era, wallMs] = [100 + FUTURE_MS_MAX, WALL_MS_MAX];
   const stamp = { era, wallMs, counter: COUNTER_MAX, node: "\uffff" };

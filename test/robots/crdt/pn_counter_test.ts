@@ -64,7 +64,7 @@ test("creates no entry for a delta of 0", () => {
   expect(counter.join(entryOf("a", 0, 0), 0)).toBe("malformed");
 });
 
-test("enforces the per-node maximum in each direction", () => {
+test("enforces the per-node maximum separately for increments and decrements", () => {
   for (const sign of [1, -1]) {
     const counter = new PnCounter("a");
     counter.add(sign * COUNT_MAX);
@@ -83,7 +83,7 @@ test("enforces the per-node maximum in each direction", () => {
   }
 });
 
-test("limits the total over all nodes to 2^53 - 1 per direction", () => {
+test("limits the increments and the decrements of all nodes to a total of 2^53 - 1 each", () => {
   const counter = new PnCounter("a");
   counter.join(entryOf("b", COUNT_MAX, 0), 0);
   counter.join(entryOf("c", COUNT_MAX, 0), 0);
@@ -94,7 +94,7 @@ test("limits the total over all nodes to 2^53 - 1 per direction", () => {
   expect(counter.value).toBe(MAX - 1);
 });
 
-test("saturates the sum at 2^53 - 1 while per-node totals stay exact", () => {
+test("caps the counter value at 2^53 - 1 while per-node totals stay exact", () => {
   const counter = new PnCounter("a");
   counter.add(-7);
   for (const node of ["b", "c", "d"]) counter.join(entryOf(node, COUNT_MAX, 1), 0);

@@ -1,5 +1,6 @@
 /**
- * Tests the two-snapshot detection of stable cuts.
+ * Tests how StableCuts uses two snapshots of the replicas' version vectors to find causally stable
+ * versions.
  *
  * @module
  */
@@ -29,14 +30,14 @@ test("seenByAll returns the minimum version of each origin", () => {
   expect(seenByAll(new Map())).toEqual(new Map());
 });
 
-test("confirms a cut immediately when all replicas have seen all writes", () => {
+test("reports versions as stable immediately when all replicas have seen all writes", () => {
   expect(cutOf(new StableCuts(), { a: { a: 2, b: 1 }, b: { a: 2, b: 1 } })).toEqual({
     cut: { a: 2, b: 1 },
     covered: { a: 2, b: 1 },
   });
 });
 
-test("confirms an earlier cut under continuous writes once its concurrent writes are seen", () => {
+test("reports earlier versions as stable once all concurrent writes have been seen, even while nodes keep writing", () => {
   const cuts = new StableCuts();
   expect(cutOf(cuts, { a: { a: 2 }, b: { a: 1, b: 1 } })).toBeUndefined();
   expect(
@@ -60,7 +61,7 @@ test("waits for the writes of a node that joins between snapshots", () => {
   expect(cutOf(cuts, { a: { a: 3, b: 1 }, b: { a: 2, b: 1 }, c })).toBeUndefined();
 });
 
-test("does not wait for the unseen writes of a dead node", () => {
+test("does not wait for a dead node's writes that no replica received", () => {
   const cuts = new StableCuts();
   expect(cutOf(cuts, { a: { a: 1 }, b: { a: 1 }, c: { a: 1, c: 5 } })).toBeUndefined();
   expect(cutOf(cuts, { a: { a: 2 }, b: { a: 1 } })).toBeUndefined();

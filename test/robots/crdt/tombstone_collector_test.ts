@@ -6,7 +6,7 @@
 import { describe, expect, test } from "vitest";
 import {
   keysWithin,
-  RESURRECTED_COLLECTIONS,
+  GRACE_PERIOD_PASSES,
   type Tombstone,
   TombstoneCollector,
 } from "../../../robots/crdt/tombstone_collector.ts";
@@ -25,7 +25,7 @@ function tombstone(key: string, clock: Counts, concurrent: Counts = {}): Tombsto
 
 const progress = (counts: Counts) => ({ cut: vector(counts), collected: vector(counts) });
 
-/** Every replica has seen two writes from a and one from b. */
+/** Every replica has seen two writes from node a and one from node b. */
 const ALL_SEEN = seenBy({ a: { a: 2, b: 1 }, b: { a: 2, b: 1 } });
 
 describe("TombstoneCollector.collect", () => {
@@ -37,15 +37,15 @@ describe("TombstoneCollector.collect", () => {
 
   test("waits until all replicas have seen the writes concurrent with the deletion", () => {
     const collector = new TombstoneCollector();
-    // a has not received b's two writes, and either could be to x.
+    // Node a has not received node b's two writes, either of which could be to key x.
     const first = seenBy({ a: { a: 2 }, b: { a: 2, b: 2 } });
     expect(collector.collect([x], first)).toEqual([]);
     expect(collector.collect([x], seenBy({ a: { a: 2, b: 1 }, b: { a: 2, b: 3 } }))).toEqual([]);
-    // Writes that b made later are irrelevant.
+    // Writes that node b made after seeing the deletion do not delay garbage collection.
     expect(collector.collect([x], seenBy({ a: { a: 2, b: 2 }, b: { a: 2, b: 9 } }))).toEqual(["x"]);
   });
 
-  test("retains a tombstone while a known concurrent write to its key is not stable", () => {
+  test("retains a tombstone until a known concurrent write to the same key is causally stable", () => {
     const collector = new TombstoneCollector();
     const y = tombstone("y", { a: 1 }, { c: 1 });
     expect(collector.collect([x, y], ALL_SEEN)).toEqual(["x"]);
@@ -56,7 +56,7 @@ describe("TombstoneCollector.collect", () => {
   test("retains a tombstone for a grace period after the deleted value reappears", () => {
     const collector = new TombstoneCollector();
     collector.retain("x");
-    for (let i = 0; i < RESURRECTED_COLLECTIONS; i++) {
+    for (let i = 0; i < GRACE_PERIOD_PASSES; i++) {
       expect(collector.collect([x], ALL_SEEN)).toEqual([]);
     }
     expect(collector.collect([x], ALL_SEEN)).toEqual(["x"]);
@@ -65,7 +65,7 @@ describe("TombstoneCollector.collect", () => {
     expect(collector.collect([x], ALL_SEEN)).toEqual(["x"]);
   });
 
-  test("treats a tombstone as obsolete only if its entire clock is within the cut", () => {
+  test("treats a tombstone as obsolete only if every version in its vector clock is causally stable", () => {
     const collector = new TombstoneCollector();
     collector.collect([], ALL_SEEN);
     const clocks = [{ a: 2 }, { a: 1, b: 1 }, { a: 1, b: 2 }, { c: 1 }];
@@ -80,7 +80,7 @@ describe("TombstoneCollector.collect", () => {
   });
 });
 
-test("isDeleted covers exactly the versions that all replicas have seen", () => {
+test("isDeleted returns true for exactly the versions that all replicas have seen", () => {
   const collector = new TombstoneCollector();
   expect(collector.isDeleted("a", 1)).toBe(false);
   collector.collect([], ALL_SEEN);
@@ -94,7 +94,7 @@ test("isDeleted covers exactly the versions that all replicas have seen", () => 
 });
 
 describe("TombstoneCollector.merge", () => {
-  test("removes the tombstones that a peer collected and adopts its progress", () => {
+  test("removes the tombstones that a peer has removed and adopts the peer's garbage collection progress", () => {
     const collector = new TombstoneCollector();
     const [x, y] = [tombstone("x", { a: 2 }), tombstone("y", { a: 3 })];
     expect(collector.merge(progress({ a: 2 }), [x, y])).toEqual(["x"]);
@@ -106,7 +106,7 @@ describe("TombstoneCollector.merge", () => {
     ]);
   });
 
-  test("defers tombstones within the local cut to collect() unless a concurrent write blocks them", () => {
+  test("leaves already stable tombstones for collect() to remove, unless a concurrent write would prevent that", () => {
     const collector = new TombstoneCollector();
     collector.collect([], ALL_SEEN);
     collector.retain("x");

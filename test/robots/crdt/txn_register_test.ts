@@ -190,7 +190,7 @@ describe("TxnRegister with random histories", () => {
     { maxLength: 30, size: "max" },
   );
 
-  test("reads the latest received transaction for each register and never a partial one", () => {
+  test("reads each register from the latest received transaction and never exposes a partial transaction", () => {
     fc.assert(
       fc.property(steps, (list) => {
         const states = ["a", "b", "c"].map((node) => new TxnRegister(node));

@@ -7,7 +7,7 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { VersionIndex, SupersedingVersionIndex } from "../../../robots/crdt/version_index.ts";
 
-test("tracks stored and seen versions like a reference Set", () => {
+test("reports the same stored and seen versions as a reference model based on a Set", () => {
   const step = fc.record({ version: fc.integer({ min: 1, max: 12 }), isHeld: fc.boolean() });
   fc.assert(
     fc.property(fc.array(step, { size: "max", maxLength: 40 }), fc.nat(13), (steps, from) => {
@@ -57,7 +57,7 @@ test("never reuses a local version and requires a node name", () => {
   expect(() => new SupersedingVersionIndex("")).toThrow("node name must not be empty");
 });
 
-test("retains an ended generation only while it has stored entries", () => {
+test("keeps a node's previous generation in the index only while entries from it are stored", () => {
   const versions = new SupersedingVersionIndex("a.9");
   for (const [origin, key] of Object.entries({ "a.1": "x", "a.2": "y", "b.1": "z", "a.9": "w" })) {
     versions.add(origin, 3, key);
@@ -78,7 +78,7 @@ test("retains an ended generation only while it has stored entries", () => {
   expect([versions.highestReferenced("a.1"), versions.nextOwn()]).toEqual([0, 4]);
 });
 
-test("ignores a peer's claim that the current generation has ended", () => {
+test("ignores a peer's claim that this node's current generation has ended", () => {
   const versions = new SupersedingVersionIndex("a.9");
   versions.adopt(new Map([["a.", 9]]));
   expect([versions.seen().size, versions.lastGenerationOf("a")]).toEqual([0, 9]);

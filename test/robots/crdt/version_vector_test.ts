@@ -55,8 +55,8 @@ function mergeAll(versions: Iterable<readonly [origin: string, version: number]>
 }
 
 /**
- * All vectors over two generations of one node, with versions up to 2 and up to 3 ended
- * generations.
+ * All vectors in which two generations of one node have versions up to 2, and up to three
+ * generations are marked as ended.
  */
 const generations = [0, 1, 2].flatMap((first) =>
   [0, 1, 2].flatMap((second) =>
@@ -125,12 +125,13 @@ describe("merge, meet and compare", () => {
     expect(tried).toBe(27 ** 3);
   });
 
-  test("satisfy the lattice laws with ended generations", () => {
+  test("satisfy the lattice laws for vectors that mark node generations as ended", () => {
     for (const a of generations)
       for (const b of generations) for (const c of generations) assertLatticeLaws(a, b, c);
     const seen = new Map(Object.entries({ "a.1": 7, "a.2": 9 }));
     expect(compareVersions(seen, new Map([["a.", 1]]))).toBe("concurrent");
-    // Marking a generation as ended dominates any specific version of it.
+    // A vector that marks a generation as ended is later than one that lists any specific version
+    // of that generation.
     expect(compareVersions(seen, new Map([["a.", 2]]))).toBe("before");
   });
 
@@ -167,7 +168,7 @@ describe("merge, meet and compare", () => {
 
 describe("version vector encoding", () => {
   test("matches the golden encoding", () => {
-    // Three origins: "a" 300, "b" 1, "é" 2.
+    // The vector has three origins: "a" at version 300, "b" at version 1 and "é" at version 2.
     expect(
       encode(
         new Map([

@@ -50,7 +50,7 @@ test("keeps the first value written to each index", () => {
   );
 });
 
-test("builds the same map regardless of order and duplication", () => {
+test("builds the same map when writes are reordered or duplicated", () => {
   const indexes = fc.array(fc.nat(SIZE - 1), { maxLength: 30 });
   const twoOrders = indexes.chain((list) =>
     fc.tuple(
@@ -86,7 +86,7 @@ test("distinguishes an empty value from an absent one", () => {
 });
 
 describe("WriteOnceMap.put", () => {
-  test("does not copy a value that owns its buffer", () => {
+  test("does not copy a value that spans its entire backing buffer", () => {
     const entries = [
       entryOf(7),
       { index: 3, value: new Uint8Array() },
@@ -137,7 +137,9 @@ describe("WriteOnceMap.put", () => {
 });
 
 describe("WriteOnceMap with a shared value pool", () => {
-  /** Few indexes and values, so that both matches and conflicts are common. */
+  /**
+   * Uses only a few distinct indexes and values, so that both duplicates and conflicts are common.
+   */
   const anyPuts = fc.array(
     fc.record({
       to: fc.nat(2),
@@ -147,7 +149,7 @@ describe("WriteOnceMap with a shared value pool", () => {
     { maxLength: 40 },
   );
 
-  test("behaves like a map with a private pool", () => {
+  test("behaves the same as a map that does not share its values", () => {
     fc.assert(
       fc.property(anyPuts, (list) => {
         const common: (IndexedValue | undefined)[] = [];
@@ -165,7 +167,7 @@ describe("WriteOnceMap with a shared value pool", () => {
     );
   });
 
-  test("stores equal values once and differing values per map", () => {
+  test("stores equal values only once, and differing values separately in each map", () => {
     const common: (IndexedValue | undefined)[] = [];
     const [a, b, c] = Array.from({ length: 3 }, () => new WriteOnceMap(SIZE, common)) as [
       WriteOnceMap,

@@ -126,7 +126,7 @@ describe.each(EXCHANGES)("%s gossip", (exchange) => {
     );
   });
 
-  test("each robot emits converged, quiescent and done exactly once", () => {
+  test("each robot reports 'converged', 'quiescent' and 'done' exactly once", () => {
     fc.assert(
       fc.property(anyNetwork, (network) => {
         const world = new World(network, exchange);

@@ -17,7 +17,7 @@ test("formats thousands separators, plurals, repetitions and percentages", () =>
     "2,000 words",
   ]);
   expect([1, 2, 3].map(times)).toEqual(["once", "twice", "3 times"]);
-  expect([0, 0.07, 0.99949, 1].map(percent)).toEqual(["0 %", "7 %", "99.95 %", "100 %"]);
+  expect([0, 0.07, 0.99949, 1].map(percent)).toEqual(["0%", "7%", "99.95%", "100%"]);
 });
 
 test("truncates a long list and counts the omitted names", () => {

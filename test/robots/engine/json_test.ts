@@ -42,7 +42,7 @@ const plain = fc.object({
 });
 
 describe("JSON integers", () => {
-  it("round-trips every digit", () => {
+  it("preserves every digit of an integer through parsing and serialization", () => {
     fc.assert(
       fc.property(digits, (text) => {
         expect(stringifyJson(parseJson(text))).toBe(text);
@@ -129,7 +129,7 @@ describe("compatibility with native JSON", () => {
     expect(stringifyJson(parseJson(text))).toBe(text);
   });
 
-  it("returns undefined for undefined and throws on circular references", () => {
+  it("stringifyJson returns undefined for an undefined value and throws on circular references", () => {
     expect(stringifyJson(undefined)).toBe(undefined);
     const cyclic: { self?: unknown; id: bigint } = { id: 2n ** 64n };
     cyclic.self = cyclic;

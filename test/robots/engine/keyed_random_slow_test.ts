@@ -40,13 +40,13 @@ function pair(a: number, b: number): number {
   return Math.floor(a * BINS) * BINS + Math.floor(b * BINS);
 }
 
-test("a key's stream is independent of draws from other keys", () => {
-  const anyInterlude = fc.array(fc.tuple(anyKey, fc.nat(3)), { maxLength: 10 });
+test("returns the same numbers for a key regardless of numbers drawn for other keys", () => {
+  const anyOtherDraws = fc.array(fc.tuple(anyKey, fc.nat(3)), { maxLength: 10 });
   fc.assert(
-    fc.property(fc.string(), anyKey, anyInterlude, (seed, key, interlude) => {
+    fc.property(fc.string(), anyKey, anyOtherDraws, (seed, key, otherDraws) => {
       const expected = numbersOf(new KeyedRandom(seed), key, 5);
       const draws = new KeyedRandom(seed);
-      for (const [other, count] of interlude) numbersOf(draws, other, count);
+      for (const [other, count] of otherDraws) numbersOf(draws, other, count);
       expect(numbersOf(draws, key, 5)).toEqual(expected);
       expect(numbersOf(draws, key, 2)).toEqual(expected.slice(0, 2));
     }),
@@ -97,7 +97,7 @@ test("omitted key parts default to zero", () => {
   expect(new Set(firsts).size).toBe(1);
 });
 
-test("changing any key part or the seed changes the stream", () => {
+test("returns different numbers when the seed or any part of the key changes", () => {
   fc.assert(
     fc.property(fc.string(), anyKey, fc.nat(3), int32, (seed, key, position, other) => {
       fc.pre(key[position] !== other);
@@ -152,7 +152,7 @@ const OTHERS = [0, 1, -7, hash32("r1")];
 describe.each(POSITIONS)("KeyedRandom when the $name key part varies", ({ position }) => {
   const DRAWS = 16_000;
 
-  /** Yields key sequences in which one part increments. */
+  /** Yields sequences of keys in which one part counts up while the other parts stay fixed. */
   function* streams(): Generator<{ others: number; keyOf: (count: number) => Key }> {
     for (const others of OTHERS) {
       const key = [others, others, others, others] as const;
@@ -192,7 +192,7 @@ describe.each(POSITIONS)("KeyedRandom when the $name key part varies", ({ positi
     }
   });
 
-  test("produces disjoint streams for adjacent keys", () => {
+  test("produces non-overlapping number sequences for adjacent keys", () => {
     for (const { others, keyOf } of streams()) {
       const draws = new KeyedRandom(`shared by ${others}`);
       const numbers = Array.from({ length: 300 }, (_, i) => numbersOf(draws, keyOf(i), 10)).flat();
@@ -202,7 +202,7 @@ describe.each(POSITIONS)("KeyedRandom when the $name key part varies", ({ positi
   });
 });
 
-test("adjacent seeds are uncorrelated for the same key", () => {
+test("adjacent seeds produce uncorrelated numbers for the same key", () => {
   const firsts = Array.from({ length: 16_001 }, (_, seed) => {
     return numbersOf(new KeyedRandom(`${seed}`), [1, 2, 3, 4], 1)[0]!;
   });
@@ -224,7 +224,7 @@ describe("hash32()", () => {
     `);
   });
 
-  test("distributes robot names uniformly in every 4-bit group for any salt", () => {
+  test("hashes robot names so that every 4-bit group of the hash is uniformly distributed, for any salt", () => {
     for (const salt of [0, 1, 0x9e37_79b9]) {
       for (let shift = 0; shift < 32; shift += 4) {
         const binOf = (i: number) => (hash32(`r${i}`, salt) >>> shift) & (BINS - 1);

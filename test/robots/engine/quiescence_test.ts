@@ -23,7 +23,7 @@ test("restarts the quiet period on each update", () => {
 describe("Quiescence after the clock moves back an hour", () => {
   const HOUR_MS = 3_600_000;
 
-  test("restarts the quiet period at the new time", () => {
+  test("restarts the quiet period from the time that the clock jumped back to", () => {
     const quiescence = new Quiescence(100, HOUR_MS);
     expect(quiescence.reached(HOUR_MS + 99)).toBe(false);
     expect(quiescence.reached(500)).toBe(false);
@@ -31,14 +31,14 @@ describe("Quiescence after the clock moves back an hour", () => {
     expect(quiescence.reached(600)).toBe(true);
   });
 
-  test("restarts the quiet period on an update at the earlier time", () => {
+  test("restarts the quiet period when an update arrives after the clock jump", () => {
     const quiescence = new Quiescence(100, HOUR_MS);
     quiescence.recordUpdate(500);
     expect(quiescence.reached(599)).toBe(false);
     expect(quiescence.reached(600)).toBe(true);
   });
 
-  test("restarts the quiet period on each of several backward jumps", () => {
+  test("restarts the quiet period every time the clock jumps backward", () => {
     const quiescence = new Quiescence(100, 10 * HOUR_MS);
     for (let hours = 9; hours > 0; hours--) {
       expect(quiescence.reached(hours * HOUR_MS)).toBe(false);

@@ -9,7 +9,7 @@ import { randomBelow, seededRandom, shuffle } from "../../../robots/engine/rando
 
 const BINS = { length: 16 };
 
-test("the same seed gives the same numbers, in [0, 1)", () => {
+test("produces the same numbers for the same seed, all in [0, 1)", () => {
   fc.assert(
     fc.property(fc.string(), (seed) => {
       const [one, two] = [seededRandom(seed), seededRandom(seed)];
@@ -38,10 +38,11 @@ test("similar seeds produce uncorrelated outputs", () => {
   const firsts = Array.from({ length: 1000 }, (_, i) => seededRandom(`seed:${i}`)());
   expect(new Set(firsts).size).toBe(1000);
   const mean = firsts.reduce((sum, number) => sum + number, 0) / 1000;
-  // Five standard deviations for the mean of 1,000 samples.
+  // The tolerance is five standard deviations of the mean of 1,000 samples.
   expect(Math.abs(mean - 0.5)).toBeLessThan(0.046);
   const rising = firsts.filter((number, i) => i > 0 && number > firsts[i - 1]!).length;
-  // Half of the 999 steps are expected to increase, with variance (n + 1) / 12.
+  // Half of the 999 consecutive pairs should be increasing. The variance of that count is (n + 1) /
+  // 12.
   expect(Math.abs(rising - 499.5)).toBeLessThan(5 * Math.sqrt(1001 / 12));
 });
 
@@ -59,12 +60,12 @@ test("distributes high and low bits uniformly over 16 bins", () => {
       (sum, count) => sum + (count - draws / BINS.length) ** 2 / (draws / BINS.length),
       0,
     );
-  // 44.3 is the critical value for 15 degrees of freedom at p = 0.0001.
+  // 44.3 is the chi-square critical value for 15 degrees of freedom at p = 0.0001.
   expect(chiSquare(high)).toBeLessThan(44.3);
   expect(chiSquare(low)).toBeLessThan(44.3);
 });
 
-test("randomBelow() returns exactly the integers in [0, bound)", () => {
+test("randomBelow() returns every integer in [0, bound) and no others", () => {
   const random = seededRandom("below");
   const seen = new Set(Array.from({ length: 500 }, () => randomBelow(random, 7)));
   expect([...seen].sort((a, b) => a - b)).toEqual([0, 1, 2, 3, 4, 5, 6]);
@@ -89,6 +90,6 @@ test("shuffle() produces each permutation with equal probability", () => {
     times.set(order, (times.get(order) ?? 0) + 1);
   }
   expect(times.size).toBe(6);
-  // Five standard deviations are 144.
+  // Allow each count to deviate by 144, which is five standard deviations.
   for (const count of times.values()) expect(Math.abs(count - 1000)).toBeLessThan(145);
 });

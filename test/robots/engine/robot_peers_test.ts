@@ -20,52 +20,57 @@ function robotOf(id: RobotId, fanout = 1, items: readonly number[] = []) {
   return new Robot({ id, generation: 1, replica: new GSet(items), fanout, quietMs: 100, nowMs: 0 });
 }
 
-/** Returns a constant generator that selects option `nth` out of `count`. */
+/** Returns a fake random number generator that always selects option `nth` out of `count`. */
 function always(nth: number, count: number): Random {
   return () => (nth + 0.5) / count;
 }
 
-describe.each(NAMES.map((_, position) => position))("Robot at roster position %d", (position) => {
-  const self = NAMES[position]!;
-  const others = NAMES.filter((name) => name !== self);
+describe.each(NAMES.map((_, position) => position))(
+  "Robot at index %d of the peer list",
+  (position) => {
+    const self = NAMES[position]!;
+    const others = NAMES.filter((name) => name !== self);
 
-  test("maps random values to the other robots in roster order", () => {
-    const robot = robotOf(self);
-    robot.setPeers(new Roster(NAMES));
-    const drawn = others.flatMap((_, nth) =>
-      receivers(runTick(robot, 0, always(nth, others.length))),
-    );
-    expect(drawn).toEqual(others);
-  });
+    test("maps increasing random values to the other robots in the order they are listed", () => {
+      const robot = robotOf(self);
+      robot.setPeers(new Roster(NAMES));
+      const drawn = others.flatMap((_, nth) =>
+        receivers(runTick(robot, 0, always(nth, others.length))),
+      );
+      expect(drawn).toEqual(others);
+    });
 
-  test("contacts up to fanout distinct peers", () => {
-    fc.assert(
-      fc.property(fc.nat(7), fc.string(), (fanout, seed) => {
-        const robot = robotOf(self, fanout);
-        robot.setPeers(new Roster(NAMES));
-        const drawn = receivers(runTick(robot, 0, seededRandom(seed)));
-        expect(drawn).toHaveLength(Math.min(fanout, others.length));
-        expect(new Set(drawn).size).toBe(drawn.length);
-        expect(others).toEqual(expect.arrayContaining(drawn));
-      }),
-    );
-  });
+    test("contacts up to `fanout` distinct peers per tick", () => {
+      fc.assert(
+        fc.property(fc.nat(7), fc.string(), (fanout, seed) => {
+          const robot = robotOf(self, fanout);
+          robot.setPeers(new Roster(NAMES));
+          const drawn = receivers(runTick(robot, 0, seededRandom(seed)));
+          expect(drawn).toHaveLength(Math.min(fanout, others.length));
+          expect(new Set(drawn).size).toBe(drawn.length);
+          expect(others).toEqual(expect.arrayContaining(drawn));
+        }),
+      );
+    });
 
-  test("selects each peer with equal probability", () => {
-    const robot = robotOf(self);
-    robot.setPeers(new Roster(NAMES));
-    const random = seededRandom(self);
-    const draws = 4000;
-    const drawn = Array.from({ length: draws }, () => receivers(runTick(robot, 0, random))).flat();
-    for (const other of others) {
-      const times = drawn.filter((name) => name === other).length;
-      // Five standard deviations of a binomial count.
-      expect(Math.abs(times - draws / 4)).toBeLessThan(5 * Math.sqrt((draws / 4) * 0.75));
-    }
-  });
-});
+    test("selects each peer with equal probability", () => {
+      const robot = robotOf(self);
+      robot.setPeers(new Roster(NAMES));
+      const random = seededRandom(self);
+      const draws = 4000;
+      const drawn = Array.from({ length: draws }, () =>
+        receivers(runTick(robot, 0, random)),
+      ).flat();
+      for (const other of others) {
+        const times = drawn.filter((name) => name === other).length;
+        // Allow five standard deviations of the binomial distribution.
+        expect(Math.abs(times - draws / 4)).toBeLessThan(5 * Math.sqrt((draws / 4) * 0.75));
+      }
+    });
+  },
+);
 
-test("selects peers and consumes randomness like samplePeers for any fanout", () => {
+test("selects the same peers and draws as many random numbers as samplePeers, for any fanout", () => {
   fc.assert(
     fc.property(fc.string(), fc.integer({ min: 1, max: 4 }), (seed, fanout) => {
       const robot = robotOf(NAMES[2]!, fanout);
@@ -79,7 +84,7 @@ test("selects peers and consumes randomness like samplePeers for any fanout", ()
   );
 });
 
-test("a robot outside the roster can select any roster member", () => {
+test("a robot that is not in its own peer list can select any listed peer", () => {
   const outside = robotOf(robotId("z"));
   outside.setPeers(new Roster(NAMES));
   const drawn = NAMES.flatMap((_, nth) =>
@@ -100,7 +105,7 @@ test.each([
   }
 });
 
-test("uses a new roster from the next tick even if its own position changes", () => {
+test("uses a new peer list on the next tick, even if its own index in the list changes", () => {
   const robot = robotOf(A, 9);
   const drawn = (...names: RobotId[]) => {
     robot.setPeers(new Roster(names));
@@ -112,7 +117,7 @@ test("uses a new roster from the next tick even if its own position changes", ()
   expect(drawn(A)).toEqual([]);
 });
 
-test("multiple robots can share one roster", () => {
+test("multiple robots can share one peer list", () => {
   const roster = new Roster(NAMES);
   const robots = NAMES.map((name) => robotOf(name, 9));
   for (const robot of robots) robot.setPeers(roster);
@@ -136,13 +141,13 @@ function sendRequest(from: RobotId, roster: readonly RobotId[], sender?: number)
 }
 
 describe("Robot.receive", () => {
-  test("responds to a peer at any roster position", () => {
+  test("responds to a sender at any index of the peer list", () => {
     for (const roster of [[A, B], [B, A], [B], [...NAMES].reverse()]) {
       expect(sendRequest(B, roster).to).toEqual([B]);
     }
   });
 
-  test("responds to the given sender index without a roster lookup", () => {
+  test("uses the sender's index, if given, instead of looking up the sender's name", () => {
     expect(sendRequest(robotId("unknown"), [A, B], 1).to).toEqual([B]);
     expect(
       sendRequest(robotId("unknown"), [A, B], 0).to,
@@ -150,7 +155,7 @@ describe("Robot.receive", () => {
     ).toEqual([]);
   });
 
-  test("merges updates from an unknown sender or its own ID but does not respond", () => {
+  test("merges an update without responding if the sender is unknown or is the robot itself", () => {
     for (const from of [robotId("unknown"), A]) {
       for (const roster of [[A, B], [B], [A], []]) {
         expect(sendRequest(from, roster)).toEqual({ to: [], held: [1, 3] });

@@ -151,7 +151,7 @@ function withThreePeers(): Robot<Summary, Update> {
 }
 
 describe("Effects.send", () => {
-  test("reuses the draft object for every message", () => {
+  test("reuses the same message object for every send", () => {
     const { kept, effects } = recorder((message) => message);
     withThreePeers().tick(0, seededRandom("7"), effects);
     expect(kept).toHaveLength(3);
@@ -159,7 +159,7 @@ describe("Effects.send", () => {
     expect(effects.draft.seq, "the draft holds the last message").toBe(3);
   });
 
-  test("passes a message that a shallow copy preserves", () => {
+  test("passes a message whose shallow copy is unaffected by later sends", () => {
     const { kept, effects } = recorder((message) => ({ ...message }));
     withThreePeers().tick(0, seededRandom("7"), effects);
     expect(kept.map(({ seq, lamport }) => [seq, lamport])).toEqual([
@@ -170,7 +170,7 @@ describe("Effects.send", () => {
     for (const { summary } of kept) expect([...summary!]).toEqual([1]);
   });
 
-  test("leaks no fields from the previous message when robots share a draft", () => {
+  test("leaks no fields from the previous message when robots share a reusable message object", () => {
     const { kept, effects } = recorder((message) => ({ ...message }));
     const [a, b] = [
       robot({ items: [1], generation: 2 }),
@@ -217,7 +217,7 @@ test("identifies messages by robot, generation and sequence number, and advances
 });
 
 describe("Effects.done", () => {
-  test("calls done once, on the first tick after convergence and the quiet period", () => {
+  test("calls done() once, on the first tick after the robot has converged and the quiet period has elapsed", () => {
     // Compare random interleavings of updates and ticks with a reference model.
     const anyInputs = fc.array(
       fc.record({ afterMs: fc.nat(60), item: fc.option(fc.nat(2), { nil: undefined }) }),
@@ -246,13 +246,13 @@ describe("Effects.done", () => {
     );
   });
 
-  test("waits for the quiet period even if the robot starts complete", () => {
+  test("waits for the quiet period even if the robot starts with all items", () => {
     const a = robot({ items: [0], total: 1 });
     expect(kinds(runTick(a, QUIET_MS - 1, ALWAYS_FIRST))).toEqual(["converged", "send"]);
     expect(kinds(runTick(a, QUIET_MS, ALWAYS_FIRST))).toEqual(["quiescent", "done", "send"]);
   });
 
-  test("waits one new quiet period after the clock moves back an hour", () => {
+  test("restarts the quiet period when the clock moves back an hour", () => {
     const hourMs = 3_600_000;
     const a = robot({ items: [0], total: 1, nowMs: hourMs });
     expect(kinds(runTick(a, hourMs + QUIET_MS - 1, ALWAYS_FIRST))).not.toContain("done");
@@ -264,12 +264,12 @@ describe("Effects.done", () => {
     ]);
   });
 
-  test("never calls done if the total is unknown", () => {
+  test("never calls done() if the expected number of items is unknown", () => {
     const a = robot({ items: [1] });
     expect(kinds(runTick(a, 10 * QUIET_MS, ALWAYS_FIRST))).toEqual(["send"]);
   });
 
-  test("keeps gossiping and responding after done", () => {
+  test("keeps gossiping and responding after calling done()", () => {
     const a = robot({ items: [0, 1], total: 2 });
     runTick(a, QUIET_MS, ALWAYS_FIRST);
     expect(kinds(runTick(a, QUIET_MS + 1, ALWAYS_FIRST))).toEqual(["send"]);
@@ -279,19 +279,19 @@ describe("Effects.done", () => {
 });
 
 describe("Robot.receive", () => {
-  test("emits merged with the number of new items and the sender", () => {
+  test("emits a 'merged' event with the sender and the number of new items", () => {
     const effects = runReceive(robot({ items: [1], total: 3 }), update(1, 2), 0);
     expect(effects).toEqual([{ kind: "event", event: { kind: "merged", items: 1, peer: B } }]);
   });
 
-  test("emits converged once when the last item arrives", () => {
+  test("emits a single 'converged' event when the last item arrives", () => {
     const a = robot({ total: 2 });
     expect(kinds(runReceive(a, update(0, 1), 0))).toEqual(["merged", "converged"]);
     expect(kinds(runReceive(a, update(0, 1), 0))).toEqual([]);
     expect(kinds(runTick(a, 0, ALWAYS_FIRST))).toEqual(["send"]);
   });
 
-  test("merges the update before responding to the summary", () => {
+  test("merges a message's update before responding to the summary in the same message", () => {
     const a = robot({ items: [0], total: 3 });
     const message = { ...update(1, 2), wantsUpdate: true, summary: new Set([1, 2]) };
     const effects = runReceive(a, message, 0);
@@ -305,7 +305,7 @@ describe("Robot.receive", () => {
     expect(kinds(runTick(a, QUIET_MS, ALWAYS_FIRST))).toContain("done");
   });
 
-  test("produces no effects when the merge reports a gap", () => {
+  test("sends and emits nothing when an update depends on a missing earlier update", () => {
     const a = robot({ items: [0], total: 1 });
     a.replica.merge = () => ({ kind: "gap" });
     expect(runReceive(a, update(0), 50)).toEqual([]);

@@ -89,14 +89,14 @@ describe("robots replicating a KvMap", () => {
 });
 
 describe("Robot with a StateReplica", () => {
-  test("opens an exchange on each tick with an update and no summary", () => {
+  test("opens an exchange on each tick by sending a sync message instead of a state summary", () => {
     const robot = robotOf("a", new GSet(), ["a", "b"]);
     const [message] = sends(runTick(robot, 0, seededRandom("1")));
     expect(message).toMatchObject({ from: "a", seq: 1, summary: undefined, wantsUpdate: false });
     expect(message!.update!.length).toBeGreaterThan(8);
   });
 
-  test("emits merged with the number of new entries and the sender", () => {
+  test("emits a 'merged' event with the sender and the number of new entries", () => {
     const other = new GSet();
     other.add("x");
     const [a, b] = [robotOf("a", new GSet(), ["a", "b"]), robotOf("b", other, ["a", "b"])];

@@ -112,7 +112,7 @@ describe("fault determinism", () => {
     );
   });
 
-  test("a time window suppresses only the firings outside it", () => {
+  test("adding a time window to a rule removes only the faults outside that window", () => {
     fc.assert(
       fc.property(anyWindowIndependentRule, anyTraffic, (rule, traffic) => {
         const wide = applyPlan({ rules: [rule] }, "7", traffic, ROBOTS);

@@ -19,24 +19,24 @@ import {
 } from "../../support/fault_outcomes.ts";
 
 describe("rule effects", () => {
-  test("an empty plan is idle and returns one shared pass outcome", () => {
+  test("returns the same 'pass' outcome object for every message when the plan is empty", () => {
     const injector = new FaultInjector({ rules: [] }, "7");
     expect(injector.idle).toBe(true);
     expect(injector.decide("a", "b", 0, BYTES)).toEqual({ kind: "pass" });
     expect(injector.decide("a", "b", 0, BYTES)).toBe(injector.decide("b", "a", 9, BYTES));
   });
 
-  test("loss drops messages at the configured rate", () => {
+  test("a loss rule drops messages at the configured rate", () => {
     const [never, always, some] = [0, 1, 0.3].map(
       (rate) => lostOf(series(10_000, { kind: "loss", rate })).filter(Boolean).length,
     );
     expect(never).toBe(0);
     expect(always).toBe(10_000);
-    // Five standard deviations are 230.
+    // The tolerance of 230 is five standard deviations.
     expect(Math.abs(some! - 3000)).toBeLessThan(230);
   });
 
-  test("duplicate adds the requested number of identical copies", () => {
+  test("a duplicate rule adds the requested number of identical copies", () => {
     const outcome = singleOutcome({ kind: "duplicate", rate: 1, copies: 3 });
     expect(outcome).toMatchObject({ kind: "deliver", firings: [{ rule: 0, count: 3 }] });
     const asSent = { delayMs: 0, bytes: undefined, toSender: false };
@@ -51,13 +51,13 @@ describe("rule effects", () => {
     expect(Math.max(...delays) - Math.min(...delays)).toBeGreaterThan(9);
   });
 
-  test("reorder delays each message by a different amount, even at rate 1", () => {
+  test("a reorder rule delays each message by a different amount, even at rate 1", () => {
     const delays = delaysOf(series(100, { kind: "reorder", rate: 1, delayMs: 10 }));
     expect(new Set(delays).size).toBe(100);
     expect(Math.max(...delays)).toBeLessThan(10);
   });
 
-  test("corrupt changes exactly the requested number of bytes in a copy", () => {
+  test("a corrupt rule changes exactly the requested number of bytes in a copy of the message", () => {
     fc.assert(
       fc.property(
         fc.uint8Array({ minLength: 1, maxLength: 50 }),
@@ -78,7 +78,7 @@ describe("rule effects", () => {
     );
   });
 
-  test("truncate delivers a non-empty proper prefix", () => {
+  test("a truncate rule shortens the message but leaves at least one byte", () => {
     fc.assert(
       fc.property(fc.uint8Array({ minLength: 2, maxLength: 50 }), fc.string(), (original, seed) => {
         const injector = new FaultInjector({ rules: [{ kind: "truncate", rate: 1 }] }, seed);
@@ -103,7 +103,7 @@ describe("rule effects", () => {
     expect(injector.fired).toEqual([0, 1]);
   });
 
-  test("saturate rejects and loss drops, each reporting the rule index", () => {
+  test("reports the rule index when a saturate rule rejects a message or a loss rule drops it", () => {
     const passing: Rule = { kind: "loss", rate: 0 };
     expect(singleOutcome(passing, { kind: "saturate", rate: 1 })).toEqual({
       kind: "reject",
@@ -131,12 +131,12 @@ describe("rule filters", () => {
     ["b", "a", "pass"],
     ["a", "c", "pass"],
     ["c", "b", "pass"],
-  ])("with a cut from a to b, the outcome from %s to %s is %s", (from, to, kind) => {
+  ])("with a one-way partition from a to b, the outcome from %s to %s is %s", (from, to, kind) => {
     const rule: Rule = { kind: "cut", from: ["a"], to: ["b"] };
     expect(applyPlan({ rules: [rule] }, "7", [{ from, to, atMs: 0 }])[0]!.kind).toBe(kind);
   });
 
-  test("the carrying filter matches only messages with an update, or only those without", () => {
+  test("the 'carrying' filter selects messages by whether they contain an update", () => {
     const traffic = [true, false].map((carriesUpdate) => ({
       from: "a",
       to: "b",
@@ -149,7 +149,7 @@ describe("rule filters", () => {
     expect(lost("summary")).toEqual([false, true]);
   });
 
-  test("stays idle with only process and store rules, but records their firings", () => {
+  test("does not apply process and store rules to messages, but still records when they fire", () => {
     const injector = new FaultInjector(
       {
         rules: [
@@ -209,7 +209,7 @@ describe("combined rules", () => {
       [false, false],
     ]) {
       const fraction = results.filter(([a, b]) => a === first && b === second).length / 2000;
-      // Expect 0.25; five standard deviations are 0.048.
+      // The expected fraction is 0.25, and the tolerance is about five standard deviations.
       expect(Math.abs(fraction - 0.25)).toBeLessThan(0.05);
     }
   });

@@ -15,7 +15,7 @@ const ROBOTS = ["r1", "r2", "r3"];
 
 interface Fixture {
   readonly clocks: FaultyClocks;
-  /** Firings by rule. */
+  /** Number of times each rule has fired, by rule index. */
   readonly fired: number[];
 }
 
@@ -63,7 +63,7 @@ describe("clock-jump", () => {
   const forward: ScheduledRule = { kind: "clock-jump", everyMs: 100, jumpMs: 1000, untilMs: 1000 };
   const back: ScheduledRule = { ...forward, jumpMs: -250 };
 
-  test("accumulates jumps until the rule ends", () => {
+  test("accumulates clock jumps until the rule's time window ends", () => {
     const [first, second] = timesOf([forward], 1000);
     expect(readAt([forward], first! - 0.01, first!, second! - 0.01, second!, 999, 1000)).toEqual([
       first! - 0.01,
@@ -82,7 +82,7 @@ describe("clock-jump", () => {
     expect(after).toBe(first! - 249);
   });
 
-  test("counts each jump exactly once in a long run", () => {
+  test("counts each clock jump exactly once in a long run", () => {
     const frequent: Rule = { kind: "clock-jump", everyMs: 10, jumpMs: 1 };
     const { clocks, fired } = createClocks([frequent], ["r1"]);
     for (const trueMs of [100, 500, 1000, 5000]) {
@@ -91,7 +91,7 @@ describe("clock-jump", () => {
     }
   });
 
-  test("applies each jump to only one robot", () => {
+  test("applies each clock jump to only one robot", () => {
     const { clocks, fired } = createClocks([forward]);
     const jumps = ROBOTS.map((_, robot) => (clocks.read(robot, 999) - 999) / 1000);
     expect(jumps.reduce((sum, count) => sum + count, 0)).toBe(10);

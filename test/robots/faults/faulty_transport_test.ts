@@ -155,7 +155,7 @@ describe("rule inputs", () => {
     expect(inner.sent.map(({ label }) => label?.kind)).toEqual(["summary", undefined]);
   });
 
-  test("partitions the robots passed to setRobots, even after a plan change", async () => {
+  test("partitions the robots passed to setRobots, even after the fault plan changes", async () => {
     const transport = createTransport({ kind: "isolate" });
     await transport.send(B, BYTES);
     expect(inner.sent, "no robots are known yet").toHaveLength(1);
@@ -192,7 +192,7 @@ describe("rule inputs", () => {
 });
 
 describe("echo", () => {
-  test("sends and reports a copy to the sender, with the same delay as the original", async () => {
+  test("echoes a copy to the sender with the same delay as the original, and reports the fault", async () => {
     const transport = createTransport({ kind: "echo", rate: 1 });
     await transport.send(B, BYTES, { label: LABEL });
     expect(inner.sent.map(({ to }) => to)).toEqual([B, A]);
@@ -343,7 +343,7 @@ describe("setPlan", () => {
     expect(faults.map(({ kind }) => kind)).toEqual(["delayed", "lost"]);
   });
 
-  test("resets firing counts and keeps time windows relative to the run's start", async () => {
+  test("resets the fault counts and keeps time windows relative to the start of the run", async () => {
     const transport = createTransport({ kind: "loss", rate: 1, untilMs: 10 });
     await transport.send(B, BYTES);
     expect(transport.injector.fired).toEqual([1]);

@@ -33,7 +33,7 @@ function deliveredBytes(rule: Rule, bytes: Uint8Array, seed = "7"): Uint8Array |
   return copiesOf(outcome)[0]!.bytes;
 }
 
-/** Lengths of the runs of `true`. */
+/** Returns the length of each run of consecutive `true` values. */
 function runs(values: readonly boolean[]): number[] {
   const lengths: number[] = [];
   for (const [i, value] of values.entries()) {
@@ -47,9 +47,9 @@ describe("burst-loss", () => {
   test("matches the loss rate and mean burst length of the Gilbert model", () => {
     const lost = lostOf(series(200_000, { kind: "burst-loss", enterRate: 0.02, leaveRate: 0.25 }));
     const fraction = lost.filter(Boolean).length / lost.length;
-    // 0.02 / 0.27; five standard deviations are about 0.008.
+    // The expected loss rate is 0.02 / 0.27, and the tolerance is about five standard deviations.
     expect(Math.abs(fraction - 0.0741)).toBeLessThan(0.008);
-    // 1 / 0.25; five standard deviations are about 0.3.
+    // The expected burst length is 1 / 0.25, and the tolerance is about five standard deviations.
     expect(Math.abs(mean(runs(lost)) - 4)).toBeLessThan(0.3);
   });
 
@@ -66,7 +66,7 @@ describe("burst-loss", () => {
     expect(Math.abs(lost / 100_000 - 0.275)).toBeLessThan(0.015);
   });
 
-  test("starts in the good state and keeps separate state per link", () => {
+  test("starts each link outside a loss burst and tracks bursts separately per link", () => {
     const stuck: Rule = { kind: "burst-loss", enterRate: 1, leaveRate: 0 };
     const never: Rule = { kind: "burst-loss", enterRate: 0, leaveRate: 0 };
     expect(lostOf(series(3, stuck))).toEqual([true, true, true]);
@@ -77,7 +77,7 @@ describe("burst-loss", () => {
   });
 });
 
-test("stateful rules advance on messages outside their time window", () => {
+test("stateful rules update their state even for messages outside their time window", () => {
   const traffic = [0, 20, 30, 40].map((atMs) => ({ from: "a", to: "b", atMs }));
   const rules: Rule[] = [
     { kind: "burst-loss", enterRate: 1, leaveRate: 1 },
@@ -155,7 +155,7 @@ describe("replay and echo", () => {
       { kind: "echo", rate: 0.3 },
     ] as const) {
       const hit = series(10_000, rule).filter(({ kind }) => kind === "deliver").length;
-      // Five standard deviations are 230.
+      // The tolerance of 230 is five standard deviations.
       expect(Math.abs(hit - 3000)).toBeLessThan(230);
     }
   });
@@ -164,7 +164,7 @@ describe("replay and echo", () => {
 describe("random delays", () => {
   test("exponential delays have the expected mean and tail", () => {
     const delays = delaysOf(series(50_000, { kind: "exponential-delay", meanMs: 20 }));
-    // Five standard deviations are 0.45.
+    // The tolerance of 0.45 is five standard deviations.
     expect(Math.abs(mean(delays) - 20)).toBeLessThan(0.45);
     const beyond = delays.filter((delayMs) => delayMs > 40).length / delays.length;
     expect(Math.abs(beyond - Math.exp(-2))).toBeLessThan(0.008);
@@ -207,7 +207,7 @@ describe("clog", () => {
     expect(Math.max(...delays)).toBeLessThanOrEqual(30);
   });
 
-  test("each link has its own phase", () => {
+  test("stalls different links at different times", () => {
     const starts = ["b", "c", "d", "e"].map((to) => {
       const traffic = times.map((atMs) => ({ from: "a", to, atMs }));
       const delays = delaysOf(applyPlan({ rules: [rule] }, "7", traffic));
@@ -216,7 +216,7 @@ describe("clog", () => {
     expect(new Set(starts).size).toBeGreaterThan(2);
   });
 
-  test("ends a stall when the rule ends", () => {
+  test("releases a stalled link when the rule's time window ends", () => {
     const always: Rule = { kind: "clog", everyMs: 100, forMs: 100, untilMs: 250 };
     const delays = delaysAt(always, ...times);
     expect(delays[249]).toBeLessThanOrEqual(1);
@@ -237,7 +237,7 @@ describe("throttle", () => {
     expect(delaysOf(applyPlan({ rules: [rule] }, "7", traffic))).toEqual([0, 0, 100, 100]);
   });
 
-  test("charges one time slot per message, even if it is dropped or duplicated", () => {
+  test("counts each message once toward the rate limit, even if it is dropped or duplicated", () => {
     const [, , third] = series(3, { kind: "periodic-loss", every: 2 }, rule);
     expect(copiesOf(third!)[0]!.delayMs).toBe(200);
     const [, second] = series(2, { kind: "duplicate", rate: 1, copies: 1 }, rule);
@@ -256,7 +256,7 @@ describe("corruption", () => {
   const anyBytes = fc.uint8Array({ minLength: 1, maxLength: 50 });
   const anyCount = fc.integer({ min: 1, max: 60 });
 
-  test("pad appends bytes and preserves the original ones", () => {
+  test("a pad rule appends bytes and preserves the original ones", () => {
     fc.assert(
       fc.property(anyBytes, anyCount, (bytes, count) => {
         const arrived = deliveredBytes({ kind: "pad", rate: 1, bytes: count }, bytes)!;
@@ -266,7 +266,7 @@ describe("corruption", () => {
     );
   });
 
-  test("pad never exceeds the message size limit", () => {
+  test("a pad rule never grows a message beyond the size limit", () => {
     const pad: Rule = { kind: "pad", rate: 1, bytes: 16 };
     expect(deliveredBytes(pad, new Uint8Array(MESSAGE_BYTES_MAX - 4))).toHaveLength(
       MESSAGE_BYTES_MAX,
@@ -274,7 +274,7 @@ describe("corruption", () => {
     expect(deliveredBytes(pad, new Uint8Array(MESSAGE_BYTES_MAX))).toBeUndefined();
   });
 
-  test("blank sets a run of bytes to zero", () => {
+  test("a blank rule sets consecutive bytes to zero", () => {
     fc.assert(
       fc.property(anyBytes, anyCount, fc.string(), (given, count, seed) => {
         const bytes = given.map((byte) => byte || 1);
@@ -287,11 +287,11 @@ describe("corruption", () => {
     );
   });
 
-  test("blank does not fire on bytes that are already zero", () => {
+  test("a blank rule does not fire on bytes that are already zero", () => {
     expect(deliveredBytes({ kind: "blank", rate: 1, bytes: 4 }, new Uint8Array(4))).toBeUndefined();
   });
 
-  test("garbage changes the message and keeps its length", () => {
+  test("a garbage rule changes the message's content but not its length", () => {
     fc.assert(
       fc.property(anyBytes, fc.string(), (bytes, seed) => {
         const arrived = deliveredBytes({ kind: "garbage", rate: 1 }, bytes, seed)!;
@@ -309,7 +309,7 @@ describe("corruption", () => {
     expect(new Set(arrived).size).toBeGreaterThan(200);
   });
 
-  test("only pad affects an empty message", () => {
+  test("padding is the only kind of corruption that affects an empty message", () => {
     const rules: Rule[] = [
       { kind: "corrupt", rate: 1 },
       { kind: "blank", rate: 1 },

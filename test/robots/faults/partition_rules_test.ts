@@ -45,7 +45,7 @@ describe("halves", () => {
     expect(groups.join(" ").split(" ").sort()).toEqual(robotsOf(count).sort());
   });
 
-  test("reshuffles the sides only when everyMs is set", () => {
+  test("changes the sides of the partition over time only when everyMs is set", () => {
     expect(connectivity({ kind: "halves" }, TEN, 100_000)).toEqual(
       connectivity({ kind: "halves" }, TEN, 0),
     );
@@ -56,7 +56,7 @@ describe("halves", () => {
     expect(at(199)).toBe(partitions[1]);
   });
 
-  test("chooses sides independently of query order and time window", () => {
+  test("chooses the same partition regardless of query order and time window", () => {
     const rule: Rule = { kind: "halves", everyMs: 100 };
     const injector = new FaultInjector({ rules: [rule] }, "7", TEN);
     const forward = [0, 100, 200].map((atMs) => connectivity(rule, TEN, atMs, injector));
@@ -72,7 +72,8 @@ describe("halves", () => {
     for (let atMs = 0; atMs < 2000; atMs++) {
       if (injector.decide("r1", "r2", atMs, BYTES).kind === "pass") together += 1;
     }
-    // Four of the other nine robots share r1's side; five standard deviations are 111.
+    // Four of the other nine robots are on r1's side. The tolerance of 111 is five standard
+    // deviations.
     expect(Math.abs(together - (2000 * 4) / 9)).toBeLessThan(111);
   });
 
@@ -150,7 +151,7 @@ describe("setRobots", () => {
   });
 });
 
-test("isolate disconnects one randomly chosen robot per period", () => {
+test("an isolate rule disconnects one randomly chosen robot per period", () => {
   const rule: Rule = { kind: "isolate", everyMs: 10 };
   const isolated = Array.from({ length: 50 }, (_, i) => {
     const [alone, others] = groupsOf(connectivity(rule, TEN, i * 10));
@@ -160,7 +161,7 @@ test("isolate disconnects one randomly chosen robot per period", () => {
   expect(new Set(isolated).size).toBe(10);
 });
 
-test("one-way drops messages only from the first half to the second", () => {
+test("a one-way partition drops messages only from the first half of the robots to the second", () => {
   const senders = connectivity({ kind: "one-way" }, TEN);
   expect(sizesOf(senders)).toEqual([5, 5, 5, 5, 5, 10, 10, 10, 10, 10]);
 });
@@ -184,11 +185,14 @@ test.each([3, 4, 5, 10])(
 
 describe("majorities-ring", () => {
   // Seven is excluded: with symmetric links, seven robots cannot each have three neighbors.
-  test.each([3, 4, 5, 6, 8, 9, 10])("gives each of %i robots a distinct bare majority", (count) => {
-    const senders = connectivity({ kind: "majorities-ring" }, robotsOf(count));
-    expect(new Set(senders.values()).size).toBe(count);
-    expect(sizesOf(senders)).toEqual(Array(count).fill(Math.floor(count / 2) + 1));
-  });
+  test.each([3, 4, 5, 6, 8, 9, 10])(
+    "connects each of %i robots to a different minimal majority",
+    (count) => {
+      const senders = connectivity({ kind: "majorities-ring" }, robotsOf(count));
+      expect(new Set(senders.values()).size).toBe(count);
+      expect(sizesOf(senders)).toEqual(Array(count).fill(Math.floor(count / 2) + 1));
+    },
+  );
 
   test.each([4, 5, 6, 7, 8, 9])("keeps links symmetric with %i robots", (count) => {
     const senders = connectivity({ kind: "majorities-ring" }, robotsOf(count));
@@ -205,7 +209,7 @@ describe("majorities-ring", () => {
 describe("flapping", () => {
   const rule: Rule = { kind: "flapping", everyMs: 100, forMs: 40 };
 
-  test("partitions new random halves for the first part of each period", () => {
+  test("splits the robots into new random halves for the first part of each period", () => {
     const cut = [0, 39, 40, 99, 100, 139, 140].map(
       (atMs) => groupsOf(connectivity(rule, TEN, atMs)).length === 2,
     );
@@ -224,7 +228,7 @@ describe("flapping", () => {
   });
 });
 
-test("deaf drops a robot's incoming messages and mute drops its outgoing messages", () => {
+test("a 'deaf' rule drops a robot's incoming messages and a 'mute' rule drops its outgoing messages", () => {
   const deaf = connectivity({ kind: "deaf", robots: ["r1", "r2"] }, robotsOf(3));
   expect([...deaf.values()]).toEqual(["r1", "r2", "r1 r2 r3"]);
   const mute = connectivity({ kind: "mute", robots: ["r1", "r2"] }, robotsOf(3));

@@ -30,7 +30,7 @@ import { BYTES } from "../../support/fault_outcomes.ts";
 const MINUTE_MS = 60_000;
 
 describe("rule kinds", () => {
-  test("defines 50 kinds in four families, with one example each", () => {
+  test("defines 50 rule kinds in four categories, with an example of each kind", () => {
     expect(examplePlan().rules.map(({ kind }) => kind)).toEqual(RULE_KINDS);
     const counts = Map.groupBy(RULE_KINDS, familyOf);
     expect([...counts].map(([family, kinds]) => [family, kinds.length])).toEqual([
@@ -41,7 +41,7 @@ describe("rule kinds", () => {
     ]);
   });
 
-  test("each rule matches exactly one family type guard", () => {
+  test("each rule matches the type guard of exactly one category", () => {
     for (const rule of examplePlan().rules) {
       const guards = {
         message: isMessageRule(rule),
@@ -79,7 +79,7 @@ test("appliesAt includes the start of a window and excludes its end", () => {
   expect(appliesAt({}, -1)).toBe(false);
 });
 
-test("drawNames identifies rules by kind and targets and numbers duplicates", () => {
+test("drawNames names each rule after its kind and targets, and adds a number to duplicate names", () => {
   const rules: Rule[] = [
     { kind: "loss", rate: 0.1 },
     { kind: "loss", rate: 0.2, carrying: "update", afterMs: 5 },
@@ -96,7 +96,7 @@ test("drawNames identifies rules by kind and targets and numbers duplicates", ()
   ]);
 });
 
-/** Exercises a rule with one minute of heavy activity and returns its firing count. */
+/** Exercises a rule with one minute of heavy activity and returns how often it fired. */
 function firings(rule: Rule): number {
   const plan: FaultPlan = { ...examplePlan(), rules: [rule] };
   const injector = new FaultInjector(plan, "", EXAMPLE_ROBOTS);

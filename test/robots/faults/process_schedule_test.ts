@@ -71,7 +71,7 @@ describe("fault targets", () => {
     const counts = ROBOTS.map(
       (_, robot) => between(CRASH, 0, 500_000).filter((fault) => fault.robot === robot).length,
     );
-    // 1,000 each; five standard deviations are 141.
+    // Each robot should be targeted about 1,000 times. The tolerance is five standard deviations.
     for (const count of counts) expect(Math.abs(count - 1000)).toBeLessThan(141);
   });
 
@@ -90,7 +90,7 @@ describe("fault targets", () => {
     expect(some.map(({ robot }) => robot)).toEqual([3, 0]);
   });
 
-  test("store-amnesia targets no robot", () => {
+  test("a store-amnesia fault does not target any robot", () => {
     const faults = between({ kind: "store-amnesia", everyMs: 100 }, 0, 300);
     expect(faults.map(({ robot, forMs }) => [robot, forMs])).toEqual([
       [NO_ROBOT, 0],

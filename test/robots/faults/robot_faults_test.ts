@@ -13,7 +13,7 @@ const ROBOTS = ["r1", "r2", "r3"];
 
 type RecordFiring = (rule: number, count?: number) => void;
 
-/** Instantiates a fault class with `rules` and records its firing counts. */
+/** Instantiates a fault class with `rules` and records how often each rule fires. */
 function createFaults<T>(
   Faults: new (
     plan: FaultPlan,
@@ -153,7 +153,7 @@ describe("LifecycleFaults", () => {
     expect(never.faults.crashAfterStart(1, 0)).toBeUndefined();
   });
 
-  test("limits claim and write crashes to the configured count across all robots", () => {
+  test("limits crash-at-claim and crash-at-write faults to the configured count across all robots", () => {
     const { faults, fired } = createFaults(
       LifecycleFaults,
       { kind: "crash-at-claim", times: 2 },
@@ -179,7 +179,7 @@ describe("LifecycleFaults", () => {
 });
 
 describe("StoreFaults", () => {
-  test("drops claim responses at the configured rate and delays them", () => {
+  test("delays responses to winner claims and drops them at the configured rate", () => {
     const { faults, fired } = createFaults(
       StoreFaults,
       { kind: "claim-reply-loss", rate: 0.3 },
@@ -216,7 +216,7 @@ describe("StoreFaults", () => {
     expect(faults.outageMs(0, start + outages[start]! + 0.001)).toBe(0);
   });
 
-  test("varies the outage phase with the seed", () => {
+  test("starts store outages at different times for different seeds", () => {
     const rules: Rule[] = [{ kind: "store-outage", everyMs: 100, forMs: 30 }];
     const start = ["7", "8", "9", "10"].map((seed) => {
       const faults = new StoreFaults({ rules }, seed, ROBOTS, () => {});

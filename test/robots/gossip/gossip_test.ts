@@ -73,7 +73,7 @@ describe("push gossip", () => {
     expect(node.bodies()).toEqual([]);
   });
 
-  it("sends pending writes immediately and only once on push()", async () => {
+  it("push() sends pending writes immediately and does not send them again", async () => {
     const { node, set, gossip } = setNode({ pushMs: 20 });
     await node.advance(100);
     node.bodies();
@@ -150,7 +150,7 @@ describe("push gossip", () => {
     expect(replica.pendingCount).toBe(0);
   });
 
-  it("sends at most one burst and clears the rest of the queue", () => {
+  it("pushes at most one burst of messages and drops the remaining entries from the push queue", () => {
     const set = new GSet();
     const replica = new GossipReplica(set);
     for (let n = 0; n < 40; n++) set.add(String(n).padStart(100_000, "x"));
@@ -173,7 +173,7 @@ describe("anti-entropy", () => {
     for (const body of requests) expect(decode(body).update!.length).toBeLessThan(20);
   });
 
-  it("syncs with exactly the selected peer in each round", async () => {
+  it("syncs with only the selected peer in each anti-entropy round", async () => {
     const reached = new Map<string, number>();
     const replica = new GossipReplica(new GSet());
     for (let round = 0; round < 300; round++) {
@@ -214,7 +214,7 @@ describe("anti-entropy", () => {
 });
 
 describe("a gossiping node", () => {
-  it("picks a new generation on each start so that message IDs are not reused", async () => {
+  it("picks a new generation number on each start so that message IDs are not reused", async () => {
     const generations = [0.1, 0.2].map((randomValue) => {
       const { node, set, gossip } = setNode({}, randomValue);
       set.add("x");
@@ -250,7 +250,7 @@ describe("a gossiping node", () => {
     expect(node.logged).toEqual([]);
   });
 
-  it("sends no messages and sets no timers without peers", async () => {
+  it("sends no messages and sets no timers if it has no peers", async () => {
     const { node, set } = setNode({}, 0, "n1", ["n1"]);
     set.add("x");
     expect(node.pendingTimers).toBe(0);
@@ -261,7 +261,7 @@ describe("a gossiping node", () => {
 
 describe("gossip traffic", () => {
   it.each([3, 5, 25])(
-    "an idle cluster of %i sends one message per node per period",
+    "an idle cluster of %i nodes sends one message per node per anti-entropy interval",
     async (count) => {
       const { outcome } = await trial("../../apps/glomers/g_set", {
         workload: "g-set",
@@ -302,7 +302,7 @@ describe("gossip options", () => {
   });
 
   it.each([["--strategy", "best"], ["--fanout", "0"], ["--push-ms", "-1"], ["--loud"]])(
-    "rejects %s %s",
+    "rejects the invalid arguments %s %s",
     (...args) => {
       expect(() => gossipOptions(args)).toThrow(Error);
     },

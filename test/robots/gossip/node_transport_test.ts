@@ -1,6 +1,6 @@
 /**
  * Tests `NodeTransport`. Only part of the conformance suite applies, because a node cannot detect
- * that a receiver is full or down.
+ * that a receiver is down or has a full inbox.
  */
 import { describe, expect, it } from "vitest";
 
@@ -94,7 +94,7 @@ describe("NodeTransport", () => {
 });
 
 describe("RobotNames", () => {
-  it("uses node IDs that are valid robot IDs unchanged", () => {
+  it("leaves node IDs unchanged if they are valid robot IDs", () => {
     const names = new RobotNames(["n1", "n0"]);
     expect(names.robots).toEqual(["n0", "n1"]);
     expect(names.robotOf("n1")).toBe("n1");

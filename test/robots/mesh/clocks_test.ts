@@ -55,7 +55,7 @@ function skewedIds(...skewsMs: number[]): string[] {
   return findSkewedNodes(new Map(skewsMs.map((skewMs, i) => [IDS[i]!, skewMs])));
 }
 
-test("measures skew against the majority, or against mesh time if there is no majority", () => {
+test("measures clock skew against the majority of nodes, or against the shared clock if there is no majority", () => {
   expect(skewedIds()).toEqual([]);
   expect(skewedIds(0)).toEqual([]);
   expect([skewedIds(0, HOUR_MS), skewedIds(0, -HOUR_MS)]).toEqual([["b"], ["b"]]);
@@ -77,7 +77,7 @@ async function openSkewed(network: MemoryNetwork, id: string, aheadMs: number): 
 }
 
 test.each(CLOCKS)(
-  "status() reports only %s, off by %i ms, until it leaves",
+  "status() reports only node %s as skewed when its clock is off by %i ms, until that node leaves",
   async (skewedId, aheadMs) => {
     vi.useFakeTimers();
     onTestFinished(() => void vi.useRealTimers());

@@ -161,7 +161,7 @@ test("a sum counts each addition once when a node restarts without its state", (
   world.advance(1000);
   for (const delta of [2, 3, 4]) {
     merged(world.start("a"), "sum").add("ann", delta);
-    // Wait until the new generation has absorbed the previous one's contribution.
+    // Wait until the restarted node has compacted the amounts that it added before the restart.
     world.advance(60_000);
   }
   expect(remote.get("ann")).toBe(10);
@@ -245,7 +245,7 @@ test("an ephemeral key disappears when its writer is declared dead and reappears
   expect(seen).toEqual([true, undefined, true, undefined]);
 });
 
-test("does not emit a second change when a tombstone is collected", () => {
+test("does not emit a second change event when a deleted key's tombstone is garbage-collected", () => {
   const [world, a, b] = pair();
   const changes: unknown[] = [];
   new MeshMap(b.store, "").onChange(({ value }) => changes.push(value));

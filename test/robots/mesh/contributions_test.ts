@@ -1,4 +1,7 @@
-/** Tests that compacting the contributions of old generations never changes the merged value. */
+/**
+ * Tests that a merged value stays the same when a restarted node compacts its earlier
+ * contributions.
+ */
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 
@@ -31,7 +34,7 @@ const steps = fc.array(
 );
 
 describe("counter compaction", () => {
-  test("preserves the total for any arrival order of its writes", () => {
+  test("preserves the counter's total regardless of the order in which the compaction writes arrive", () => {
     fc.assert(
       fc.property(steps, (generations) => {
         let contributions: Contributions<Count> = new Map([["b.1", 100]]);
@@ -59,15 +62,15 @@ describe("counter compaction", () => {
             add(between);
           }
           expect(sumOf(contributions)).toBe(total);
-          // At most three remain: b's, the current generation's, and one skipped in the first
-          // phase.
+          // At most three contributions remain: one from node b, one from the current generation,
+          // and one that the first compaction phase skipped.
           if (inherits === 2) expect(contributions.size).toBeLessThanOrEqual(3);
         }
       }),
     );
   });
 
-  test("skips a single contribution and the contributions of other nodes", () => {
+  test("does not compact a node's only contribution or the contributions of other nodes", () => {
     expect(compactContributions(new Map([["a.1", 5]]), "a.2", SUM, false).size).toBe(0);
     expect(
       compactContributions(

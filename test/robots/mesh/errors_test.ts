@@ -1,5 +1,5 @@
 /**
- * Tests the class and code of the mesh, storage and transport errors through the package entries.
+ * Tests the classes and codes of the mesh, storage and transport errors that the package exports.
  *
  * @module
  */
@@ -53,19 +53,19 @@ test("the nameConflict event carries a NameConflictError", async () => {
   expect([error.constructor, error.code]).toEqual([NameConflictError, "ERR_NAME_CONFLICT"]);
 });
 
-test("open() rejects a non-loopback address without a key with KeyRequiredError", async () => {
+test("open() throws KeyRequiredError for a non-loopback address without an encryption key", async () => {
   const error = await errorOf(() => Mesh.open({ id: "a", bind: "0.0.0.0:0" }));
   expect(error).toEqual([KeyRequiredError, "ERR_KEY_REQUIRED"]);
 });
 
-test("open() rejects a directory that is in use with StorageLockedError", async () => {
+test("open() throws StorageLockedError if the directory is already in use", async () => {
   const dir = tempDirectory();
   await using owner = await Mesh.open({ id: "a", dir });
   const error = await errorOf(() => Mesh.open({ id: owner.id, dir }));
   expect(error).toEqual([StorageLockedError, "ERR_STORAGE_LOCKED"]);
 });
 
-test("open() rejects a dir that is a file with StorageUnavailableError", async () => {
+test("open() throws StorageUnavailableError if the dir option points to a file", async () => {
   const dir = join(tempDirectory(), "file");
   writeFileSync(dir, "");
   const error = await errorOf(() => Mesh.open({ id: "a", dir }));
@@ -76,7 +76,7 @@ test.each<[string, (dir: string) => void]>([
   ["header", (dir) => writeFileSync(join(dir, "journal"), "not a journal")],
   ["record", (dir) => new FileDisk(dir).write("journal", ["not an entry"])],
 ])(
-  "open() rejects an invalid journal %s with StorageCorruptError and unlocks",
+  "open() throws StorageCorruptError for an invalid journal %s and releases the directory lock",
   async (_, write) => {
     const dir = tempDirectory();
     write(dir);
@@ -94,7 +94,7 @@ test("FileDisk reports a corrupt file with StorageCorruptError", async () => {
   expect(error).toEqual([StorageCorruptError, "ERR_STORAGE_CORRUPT"]);
 });
 
-test("send() on a closed transport rejects with the TransportClosedError of every entry", async () => {
+test("send() on a closed transport rejects with the TransportClosedError that the entry points export", async () => {
   const transports = [
     new MemoryNetwork().transport("a"),
     new http.HttpTransport({ self: "a", address: "127.0.0.1:9" }),

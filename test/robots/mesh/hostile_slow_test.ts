@@ -1,6 +1,6 @@
 /**
- * Tests that malicious messages cannot crash an unencrypted member, exhaust its memory or isolate
- * it.
+ * Tests that malicious messages cannot crash or isolate a member of an unencrypted mesh, or exhaust
+ * its memory.
  */
 import { expect, test } from "vitest";
 

@@ -19,7 +19,7 @@ function isInFirstHalf(id: string): boolean {
   return id < "n3";
 }
 
-test("members discover each other through a single seed", () => {
+test("members discover each other through a single seed peer", () => {
   const [, nodes] = meshOf(10);
   expect(nodes[3]!.events.filter((event) => event.endsWith("joined"))).toHaveLength(9);
 });
@@ -70,7 +70,7 @@ test(`${NODE_COUNT} nodes rediscover each other within 10 s of a simultaneous re
   ).toBeLessThan(10_000);
 });
 
-test("a graceful leave reaches all members within a second", () => {
+test("all members learn within a second that a node has left gracefully", () => {
   const [world, nodes] = meshOf(5);
   nodes[1]!.core.close();
   const others = nodes.filter((_, i) => i !== 1);
@@ -120,7 +120,7 @@ test("a stopped node emits no further membership events", () => {
   expect(events).toEqual([]);
 });
 
-test("a node that restarts with its clock set back learns that its generation is superseded", () => {
+test("a node that restarts with its clock set back detects that its generation number is too low", () => {
   const [world] = meshOf(3);
   const restarted = world.start("n1", { peers: ["n0"] }, -3_600_000);
   world.advance(3000);

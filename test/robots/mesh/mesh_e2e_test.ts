@@ -102,7 +102,7 @@ test("named collections replicate independently and are cached by name", async (
   expect([...a.entries()]).toEqual([]);
 });
 
-test("nodes with a wrong or missing key cannot join", async () => {
+test("nodes with a wrong or missing encryption key cannot join", async () => {
   const [a] = await meshOf(["a", "b"], { keys: ["a strong test passphrase"] });
   const peers = [a!.status().address];
   const wrongKey = await open({ id: "x", peers, keys: ["another passphrase"] });
@@ -170,11 +170,11 @@ test("rejects an unknown merge rule", async () => {
   );
 });
 
-test("requires a key for a non-loopback address", async () => {
+test("requires an encryption key for a non-loopback address", async () => {
   await expect(Mesh.open({ id: "a", bind: { host: "0.0.0.0" } })).rejects.toThrow(/key/);
 });
 
-test("restores state from dir without any peers and locks the directory", async () => {
+test("restores its state from the data directory without any peers and locks that directory", async () => {
   const dir = tempDirectory();
   const first = await Mesh.open({ id: "a", dir });
   first.set("kept", [1, 2]);
@@ -280,7 +280,7 @@ test("a closed mesh does not keep the process alive", async () => {
   expect(stdout).toBe("true\n");
 });
 
-test("mutating written, read or emitted bytes leaves the stored value intact", async () => {
+test("mutating a byte array after it was written, read or emitted does not change the stored value", async () => {
   const [a, b] = await meshOf(["a", "b"]);
   const changes = b!.changes();
   const written = Buffer.of(1, 2, 3);

@@ -77,7 +77,7 @@ test("an observer receives writes, messages, joins and failures from every membe
   ]);
 });
 
-test("an observer is not a member and does not satisfy flush()", async () => {
+test("an observer is not a member and does not count as a replica for flush()", async () => {
   const a = await open("a");
   const { observer, saw } = await watch(a);
   await eventually(() => saw("a", "started"));

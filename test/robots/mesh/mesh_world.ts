@@ -42,7 +42,7 @@ export class MeshWorld {
     this.random = seededRandom(seed);
   }
 
-  /** Starts a new generation of a node, killing the previous one if it is running. */
+  /** Starts or restarts a node. If the node is already running, it is killed first. */
   start(id: string, options: Partial<MeshCoreOptions> = {}, clockAheadMs = 0): WorldNode {
     this.kill(id);
     this.aheadMs.set(id, clockAheadMs);

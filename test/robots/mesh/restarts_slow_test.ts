@@ -21,7 +21,7 @@ function journalInMemory(): Journal {
   return new DiskJournal(new MemoryDisk(), "entries");
 }
 
-/** Measures the structures that would grow if old generations were never collected. */
+/** Measures the structures that would grow with each restart if old metadata were never pruned. */
 function sizesOf({ core: { state } }: WorldNode): Record<string, number> {
   return {
     state: encodeState(state).length,
@@ -59,7 +59,7 @@ test(`state size and idle traffic do not grow over ${RESTARTS} restarts`, () => 
   let earlyBytes = 0;
   for (let round = 1; round <= RESTARTS; round++) {
     runGeneration(world, round % 3 === 0 ? "b" : "a", round);
-    // Some generations end before any peer has seen them.
+    // Sometimes restart the node again before any peer has seen it.
     world.advance(round % 10 === 0 ? 20_000 : world.random() * 3000);
     if (round === 20) {
       earlyBytes = idleBytes(world);
@@ -76,7 +76,7 @@ test(`state size and idle traffic do not grow over ${RESTARTS} restarts`, () => 
   expect(new MergedMap<number>(watcher.store, "best", Math.max).get("score")).toBe(6);
 });
 
-test("a superseded core is released from memory", async () => {
+test("a MeshCore that has been replaced is released from memory", async () => {
   const world = new MeshWorld();
   world.start("b");
   world.start("a");
@@ -91,7 +91,7 @@ test("a superseded core is released from memory", async () => {
   expect(superseded.deref() === undefined).toBe(true);
 });
 
-test("keeps the writes of a node whose clock is set back into already collected generations", () => {
+test("keeps a node's writes when its clock is set back and it reuses a pruned generation number", () => {
   const world = new MeshWorld();
   const watcher = world.start("b");
   world.start("a");
@@ -130,7 +130,7 @@ test("converges and keeps flushed writes when all nodes repeatedly restart at on
   };
   for (let round = 0; round < 50; round++) {
     restart();
-    // Some rounds end before the nodes have connected.
+    // In some rounds, the nodes restart before they have connected to each other.
     world.advance(world.random() * 2000);
     for (const [i, { core, store }] of nodes.entries()) {
       const key = `${round}/${ids[i]}`;
@@ -148,12 +148,12 @@ test("converges and keeps flushed writes when all nodes repeatedly restart at on
   expect(new MeshCounter(nodes[0]!.store, "votes").value).toBe(flushed.size);
 });
 
-/** Advances time until the previous generations of `id` are fully collected. */
+/** Advances time until the metadata from earlier starts of node `id` has been pruned. */
 function waitForCollection(world: MeshWorld, id: string, { core: { state } }: WorldNode): void {
   world.until(() => state.versions.seen().has(`${id}.`) && state.isCollected, 300_000);
 }
 
-test("a new node receives writes made by collected generations", () => {
+test("a new node receives writes made before a restart, even after their metadata was pruned", () => {
   const world = new MeshWorld();
   const first = world.start("a");
   world.start("b");
@@ -165,7 +165,8 @@ test("a new node receives writes made by collected generations", () => {
 });
 
 /**
- * Creates a mesh in which a's last write reached only c, which is then isolated. b has a journal.
+ * Creates a mesh in which node a's last write reached only node c, which is then isolated. Node b
+ * has a journal.
  */
 function meshWithIsolatedWrite(): { world: MeshWorld; journal: Journal } {
   const world = new MeshWorld();
@@ -182,7 +183,7 @@ function meshWithIsolatedWrite(): { world: MeshWorld; journal: Journal } {
   return { world, journal };
 }
 
-/** Reads x after the partition heals, and again after a's previous generations are collected. */
+/** Reads key x after the partition heals, and again after node a has pruned its old metadata. */
 function readAfterHealing(node: WorldNode, world: MeshWorld): unknown[] {
   const map = new MeshMap(node.store, "");
   world.advance(120_000);
@@ -195,19 +196,19 @@ function readAfterHealing(node: WorldNode, world: MeshWorld): unknown[] {
 
 const KEPT = ["at risk", "at risk"];
 
-describe("generation collection", () => {
-  test("waits for an unreachable member that may have more writes", () => {
+describe("pruning of metadata after a restart", () => {
+  test("postpones pruning while an unreachable member may have unreplicated writes", () => {
     const { world } = meshWithIsolatedWrite();
     expect(readAfterHealing(world.start("a"), world)).toEqual(KEPT);
   });
 
-  test("waits for an unreachable seed that is in no member list", () => {
+  test("postpones pruning while a seed peer is unreachable, even if it is in no member list", () => {
     const { world, journal } = meshWithIsolatedWrite();
     world.start("b", { journal });
     expect(readAfterHealing(world.start("a"), world)).toEqual(KEPT);
   });
 
-  test("rechecks a member that may have received writes from a peer that has since restarted", () => {
+  test("checks a member again before pruning if it may have received writes from a peer that later restarted", () => {
     const world = new MeshWorld();
     const links = (...open: string[]) => {
       world.shouldDrop = (from, to) => !open.includes([from, to].sort().join(""));
@@ -231,10 +232,10 @@ describe("generation collection", () => {
   });
 });
 
-test("an isolated node does not collect its previous generations", () => {
+test("an isolated node does not prune the metadata from before its restart", () => {
   const world = new MeshWorld();
   const b = world.start("b");
-  // This generation has no journal.
+  // This time, start the node without a journal.
   new MeshMap(world.start("a").store, "").set("x", "at risk");
   world.advance(5000);
   world.shouldDrop = () => true;
@@ -249,7 +250,7 @@ test("an isolated node does not collect its previous generations", () => {
   expect(new MeshMap(b.store, "").get("x")).toBe("at risk");
 });
 
-test("ignores delayed messages from a collected generation", () => {
+test("ignores delayed messages sent before a restart once the sender's old metadata is pruned", () => {
   const world = new MeshWorld();
   const [a, b] = [world.start("a"), world.start("b")];
   new MeshMap(b.store, "").set("x", "current");
@@ -266,7 +267,7 @@ test("ignores delayed messages from a collected generation", () => {
   expect(new MeshMap(b.store, "").get("x")).toBe("current");
 });
 
-test("ignores gossip addressed to a previous generation", () => {
+test("a restarted node ignores gossip that was sent to it before the restart", () => {
   const world = new MeshWorld();
   const b = world.start("b");
   world.start("a");
@@ -282,7 +283,7 @@ test("ignores gossip addressed to a previous generation", () => {
   expect(world.until(() => new MeshMap(restarted.store, "").has("x"))).toBeLessThan(2000);
 });
 
-test("a node with a journal picks a higher generation even if its clock is set back", () => {
+test("a node with a journal restarts with a higher generation number even if its clock is set back", () => {
   const world = new MeshWorld();
   const b = world.start("b");
   const journal = journalInMemory();
@@ -291,7 +292,7 @@ test("a node with a journal picks a higher generation even if its clock is set b
   world.advance(5000);
   waitForCollection(world, "a", world.start("a", { journal }));
   waitForCollection(world, "a", b);
-  // This generation reaches no peer, but its flushed writes must still survive.
+  // The restarted node cannot reach any peer, but its flushed writes must still survive.
   world.shouldDrop = () => true;
   const late = world.start("a", { journal }, -HOUR_MS);
   world.advance(1);
@@ -327,7 +328,7 @@ test("a persistent node applies a deletion it missed, even after the deleting no
   for (const node of [restarted, c]) expect([...new MeshMap(node.store, "").entries()]).toEqual([]);
 });
 
-test("a key stays deleted after a restart if its tombstone is collected before the next push", () => {
+test("a key stays deleted after a restart even if its tombstone was garbage-collected before being pushed", () => {
   const world = new MeshWorld();
   const options = { journal: journalInMemory(), pushMs: HOUR_MS };
   const { core, store } = world.start("a", options);

@@ -274,7 +274,7 @@ describe("reply deadline", () => {
 });
 
 describe("shutdown", () => {
-  it("end stops timers, pending requests and running handlers", async () => {
+  it("end() stops timers, pending requests and running handlers", async () => {
     const done: string[] = [];
     const harness = readyNode((node) => {
       node.every(10, () => void done.push("every"));
@@ -293,7 +293,7 @@ describe("shutdown", () => {
     });
     harness.receive({ type: "x", msg_id: 2 });
     harness.receive({ type: "y", msg_id: 3 });
-    // One timer each for every, after, sleep and the RPC timeout.
+    // `every`, `after`, `sleep` and the RPC timeout each create one timer.
     expect(harness.pendingTimers).toBe(4);
     harness.node.end();
     expect(harness.pendingTimers).toBe(3);
@@ -303,7 +303,7 @@ describe("shutdown", () => {
     expect(harness.pendingTimers).toBe(0);
   });
 
-  it("settled resolves once running handlers finish", async () => {
+  it("settled() resolves once all running handlers have finished", async () => {
     const harness = readyNode((node) => {
       node.every(10, () => {});
       node.on("x", async () => {

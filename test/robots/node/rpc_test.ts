@@ -84,7 +84,7 @@ describe("rpc", () => {
     expect(slow.outcomes).toHaveLength(1);
   });
 
-  it("starts request IDs at a random offset in each generation", () => {
+  it("starts request IDs at a new random offset after each restart", () => {
     const ids = [0.1, 0.2].map((random) => {
       const harness = readyNode(
         (node) => node.on("go", () => void node.rpc("n2", { type: "ask" })),

@@ -4,7 +4,7 @@
  * @module
  */
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { DeadlineExceeded, sleep, withDeadline } from "../../../robots/platform/deadline.ts";
+import { DeadlineExceededError, sleep, withDeadline } from "../../../robots/platform/deadline.ts";
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
@@ -24,7 +24,7 @@ test("clears its timer when the work resolves or rejects", async () => {
   expect(vi.getTimerCount()).toBe(0);
 });
 
-test("rejects exactly at the deadline and names the operation and limit", async () => {
+test("rejects exactly at the deadline with an error that names the operation and the timeout", async () => {
   const settled = vi.fn<(error: unknown) => void>();
   withDeadline(NEVER, 250, "closing the socket").catch(settled);
   await vi.advanceTimersByTimeAsync(249);
@@ -32,11 +32,11 @@ test("rejects exactly at the deadline and names the operation and limit", async 
   await vi.advanceTimersByTimeAsync(1);
   expect(settled).toHaveBeenCalledExactlyOnceWith(
     expect.objectContaining({
-      name: "DeadlineExceeded",
+      name: "DeadlineExceededError",
       message: "closing the socket took longer than 250 ms",
     }),
   );
-  expect(settled.mock.calls[0]![0]).toBeInstanceOf(DeadlineExceeded);
+  expect(settled.mock.calls[0]![0]).toBeInstanceOf(DeadlineExceededError);
 });
 
 test("a failure after the deadline causes no unhandled rejection", async () => {
@@ -45,7 +45,7 @@ test("a failure after the deadline causes no unhandled rejection", async () => {
   const late = Promise.withResolvers<void>();
   const limited = withDeadline(late.promise, 10, "work").catch((error: unknown) => error);
   await vi.advanceTimersByTimeAsync(10);
-  expect(await limited).toBeInstanceOf(DeadlineExceeded);
+  expect(await limited).toBeInstanceOf(DeadlineExceededError);
   late.reject(new Error("too late"));
   vi.useRealTimers();
   await new Promise((resolve) => {
@@ -60,7 +60,7 @@ test("ignores a result that arrives after the deadline", async () => {
   const limited = withDeadline(late.promise, 10, "work").catch((error: unknown) => error);
   await vi.advanceTimersByTimeAsync(10);
   late.resolve(1);
-  expect(await limited).toBeInstanceOf(DeadlineExceeded);
+  expect(await limited).toBeInstanceOf(DeadlineExceededError);
 });
 
 test("sleep() resolves after its delay and not before", async () => {

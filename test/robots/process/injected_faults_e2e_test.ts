@@ -70,7 +70,7 @@ test("skews the clock until the clock-skew rule expires", async () => {
   expect(Math.abs(monotonicNowMs() - later.now())).toBeLessThan(100);
 });
 
-test("applies untargeted rules to a robot that joined without a slot", async () => {
+test("applies rules that name no specific robots to a robot that joined later", async () => {
   const { make, fired } = await fixture({ kind: "slow", delayMs: 5 });
   expect(make({ robot: robotId("guest") }).slowMs()).toBe(5);
   expect(fired).toEqual([1]);
@@ -96,7 +96,7 @@ test("drops, duplicates and delays ticks", async () => {
   expect([lost.fired, duplicated.fired, late.fired]).toEqual([[1], [1], [2]]);
 });
 
-test("sends the claim but drops the response under claim-reply-loss", async () => {
+test("a claim-reply-loss rule sends the request for the winner key but drops the response", async () => {
   const { make, fired } = await fixture({ kind: "claim-reply-loss", rate: 1 });
   const send = vi.fn<() => Promise<ClaimOutcome>>(won);
   await expect(make().claim(send)).rejects.toThrow(/claim response was lost/);
@@ -104,14 +104,14 @@ test("sends the claim but drops the response under claim-reply-loss", async () =
   expect(fired).toEqual([1]);
 });
 
-test("delays the claim response under claim-delay", async () => {
+test("a claim-delay rule delays the response to a request for the winner key", async () => {
   const { make } = await fixture({ kind: "claim-delay", delayMs: 50 });
   const beforeMs = performance.now();
   expect(await make().claim(won)).toBe("won");
   expect(performance.now() - beforeMs).toBeGreaterThanOrEqual(49);
 });
 
-test("blocks claims during a store outage and allows them afterward", async () => {
+test("fails to claim the winner key during a store outage and succeeds afterward", async () => {
   const outage = { kind: "store-outage", everyMs: 1000, forMs: 1000, untilMs: 5000 } as const;
   const { make, fired } = await fixture(outage);
   const send = vi.fn<() => Promise<ClaimOutcome>>(won);
@@ -123,12 +123,12 @@ test("blocks claims during a store outage and allows them afterward", async () =
   expect(await make({ startedAtMs: monotonicNowMs() - 6000 }).claim(send)).toBe("won");
 });
 
-test("throws ENOSPC under write-error", async () => {
+test("a write-error rule makes opening the result file throw ENOSPC", async () => {
   const { make } = await fixture({ kind: "write-error", rate: 1 });
   expect(() => make().openFile()).toThrow(expect.objectContaining({ code: "ENOSPC" }));
 });
 
-test("limits crash-at-claim to the configured count across all robots and generations", async () => {
+test("a crash-at-claim rule causes at most the configured number of crashes across all robots and restarts", async () => {
   const { make, fired } = await fixture({ kind: "crash-at-claim", times: 2 });
   const killed = mockKill();
   const report = vi.fn<() => Promise<void>>(async () => {});

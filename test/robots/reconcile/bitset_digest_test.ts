@@ -18,7 +18,7 @@ function bitset(indexes: readonly number[]): Bitset {
   return set;
 }
 
-test("selects the longest prefix of missing items that fits, and at least one item", () => {
+test("selects missing items in order until the byte budget is reached, but always at least one", () => {
   const anyBytes = fc.array(fc.integer({ min: 1, max: 50 }), { minLength: SIZE, maxLength: SIZE });
   fc.assert(
     fc.property(anyIndexes, anyIndexes, fc.nat(300), anyBytes, (local, remote, bytesMax, bytes) => {
@@ -27,7 +27,8 @@ test("selects the longest prefix of missing items that fits, and at least one it
       expect(picked).toEqual(missing.slice(0, picked.length));
       expect(picked.length === 0).toBe(missing.length === 0);
       const bytesOf = (indexes: number[]) => indexes.reduce((sum, i) => sum + bytes[i]!, 0);
-      // Only a single item may exceed the budget, and the next item must not fit.
+      // The selection may exceed the byte budget only if it is a single item. Adding the next item
+      // must exceed the budget.
       expect(picked.length <= 1 || bytesOf(picked) <= bytesMax).toBe(true);
       const more = missing.slice(0, picked.length + 1);
       expect(more.length === picked.length || bytesOf(more) > bytesMax).toBe(true);
@@ -35,14 +36,14 @@ test("selects the longest prefix of missing items that fits, and at least one it
   );
 });
 
-test("includes an item that fits the budget exactly", () => {
+test("includes an item that exactly fills the byte budget", () => {
   const [local, remote] = [bitset([1, 2, 3]), bitset([])];
   expect(pickMissing(local, remote, 20, () => 10)).toEqual([1, 2]);
   expect(pickMissing(local, remote, 19, () => 10)).toEqual([1]);
   expect(pickMissing(local, remote, 0, () => 10)).toEqual([1]);
 });
 
-test("transfers every item over repeated rounds for any budget", () => {
+test("eventually selects every missing item when called repeatedly, whatever the byte budget", () => {
   fc.assert(
     fc.property(anyIndexes, anyIndexes, fc.nat(30), (local, remote, bytesMax) => {
       const [a, b] = [bitset(local), bitset(remote)];

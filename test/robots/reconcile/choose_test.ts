@@ -35,13 +35,13 @@ test.each([
   );
 });
 
-test("uses the difference in entry counts as a lower bound on the difference", () => {
+test("uses the gap between the two entry counts as a lower bound on the number of differing entries", () => {
   const few = chooseStrategy({ ...LARGE, expected: 1 });
   const more = chooseStrategy({ ...LARGE, remote: 999_000, expected: 1 });
   expect(more.bytes).toBeGreaterThan(few.bytes + 1000);
 });
 
-test("falls back to ID-based strategies after no progress, then retries the cheapest", () => {
+test("falls back to ID-based strategies when the cheapest makes no progress, then retries the cheapest", () => {
   const without = new Set<StrategyName>();
   const choices = Array.from({ length: 4 }, () => {
     const { strategy } = chooseStrategy({ ...LARGE, origins: 5 }, without);

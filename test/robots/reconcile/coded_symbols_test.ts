@@ -77,7 +77,7 @@ test("incremental updates produce the same symbols as a rebuild", () => {
   );
 });
 
-test("extending preserves existing symbols and grows by at least an eighth", () => {
+test("computing more symbols preserves the existing ones and increases their number by at least an eighth", () => {
   const symbols = new CodedSymbols(indexOf(upTo(300)));
   const few = bytesOf(symbols, 1000);
   expect(few.length).toBe(1000 * SYMBOL_BYTES);
@@ -114,7 +114,7 @@ test("maps an ID to index i with probability about 1 / (1 + i / 2)", () => {
   }
 });
 
-test("the index walk matches the golden sequences", () => {
+test("maps fixed IDs to the golden sequences of symbol indexes", () => {
   expect(indexes(0x01234567, 0x89abcdef)).toMatchInlineSnapshot(`
     [
       0,
@@ -162,6 +162,6 @@ test("the index walk matches the golden sequences", () => {
   `);
 });
 
-test("the checksum of ID 0 is nonzero, unlike an empty symbol's", () => {
+test("gives ID 0 a nonzero checksum so that it differs from an empty symbol", () => {
   expect(checksum(0, 0)).not.toBe(0);
 });

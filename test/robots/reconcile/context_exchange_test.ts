@@ -72,7 +72,7 @@ describe.each(STRATEGY_NAMES)("tombstone collection with %s", (strategy) => {
     expect(b.map.collected).toEqual(a.map.collected);
   });
 
-  test("keeps collecting after a new replica joins that never saw an idle node's writes", () => {
+  test("keeps collecting tombstones after adding a replica that never saw an idle node's writes", () => {
     const [a, b] = [replicaOf("a", strategy), replicaOf("b", strategy)];
     a.map.set("x", ONE, 1000);
     a.map.delete("x", 1000);
@@ -109,7 +109,7 @@ describe("ContextExchange", () => {
     expect(large.begin("b", 0).length).toBe(2);
   });
 
-  test("rejects a malformed context, and any context for a type that has none", () => {
+  test("rejects a causal context if it is malformed or the data type does not use one", () => {
     const [, context] = replicaOf("b", "auto").sessions.begin("a", 0) as [Uint8Array, Uint8Array];
     expect(reasonOf(new KvMap("a"), context)).toBe("accepted");
     for (let end = 2; end < context.length; end++) {

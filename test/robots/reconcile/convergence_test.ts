@@ -21,7 +21,10 @@ import { runs } from "../../support/runs.ts";
 
 const SEEDS = Number(process.env["HEARSAY_SEEDS"] ?? runs(4, 12));
 
-/** At 50% loss, an exchange that needs 12 consecutive messages succeeds once in 4,096 attempts. */
+/**
+ * Limit on gossip rounds. It is high because, at 50% message loss, an exchange of 12 consecutive
+ * messages succeeds only once in 4,096 attempts.
+ */
 const ROUNDS_MAX = 5000;
 
 const LIMITS = { messageBytesMax: 512, burstMessagesMax: 4 };
@@ -117,7 +120,7 @@ for (const type of ANY_TYPE) {
   });
 }
 
-test("delta supports only the types with versioned updates", () => {
+test("the delta strategy supports only data types with versioned updates", () => {
   const allow = ANY_TYPE.filter((type) => {
     return (
       strategyOf("delta").unsupportedReason(new Reconcilable(type.make("n").state)) === undefined

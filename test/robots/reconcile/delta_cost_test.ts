@@ -26,7 +26,7 @@ function missingBytes(a: Reconcilable, b: Reconcilable): number {
 }
 
 describe("delta overhead", () => {
-  test("equal states cost one message with seven bytes per origin plus a header", () => {
+  test("sends a single message, with a header and seven bytes per writer, when the states are equal", () => {
     const logs = writers(300);
     const counts = ORIGINS.map(() => 300);
     const [a, b] = [partialLog("a", logs, counts), partialLog("b", logs, counts)];
@@ -42,7 +42,7 @@ describe("delta overhead", () => {
     expect(bytes - missing).toBe(query + 2 + 1 + 1 + 10);
   });
 
-  // Target: overhead is at most 10% of the missing entries plus 16 bytes per replica.
+  // The overhead must not exceed 10% of the size of the missing entries, plus 16 bytes per replica.
   const cases = [1, 2, 4, 8].flatMap((origins) =>
     [0, 10, 100, 1000].flatMap((differences) =>
       (["one side", "both sides"] as const).map((where) => ({ origins, differences, where })),

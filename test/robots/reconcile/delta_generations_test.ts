@@ -1,5 +1,6 @@
 /**
- * Tests that delta replicates entries from ended generations, which version vectors no longer list.
+ * Tests that the delta strategy replicates entries written before a node restarted, even after
+ * their versions were pruned from the version vectors.
  */
 import { describe, expect, test } from "vitest";
 
@@ -21,8 +22,8 @@ import { CONTENT } from "../../support/version_states.ts";
 
 const GENERATIONS = 20;
 
-/** Builds the map that results when each generation of `a` writes `keys` keys. */
-function survivor(node: string, keys: number): KvMap {
+/** Builds a map in which node `a` has restarted repeatedly and written `keys` keys in each run. */
+function mapAfterRestarts(node: string, keys: number): KvMap {
   const map = new KvMap(node);
   for (let generation = 1; generation <= GENERATIONS; generation++) {
     const writer = new KvMap(`a.${generation.toString(36)}`);
@@ -35,11 +36,11 @@ function survivor(node: string, keys: number): KvMap {
 }
 
 /**
- * Creates one replica that has pruned all generations of `a` and one that has only some early
- * writes.
+ * Creates two replicas. One has pruned the version metadata of all previous runs of node `a`, and
+ * the other has only some of that node's early writes.
  */
 function pair(keys: number): [Reconcilable, Reconcilable] {
-  const pruned = survivor("b.1", keys);
+  const pruned = mapAfterRestarts("b.1", keys);
   const joining = new KvMap("c.1");
   for (const key of pruned.keys()) {
     if (key < "11") joining.join(pruned.entry(key)!, 1e6);
@@ -55,7 +56,7 @@ function haveEqualVersions(a: Reconcilable, b: Reconcilable): boolean {
   return !exceedsVersions(local!, remote!) && !exceedsVersions(remote!, local!);
 }
 
-describe("delta with ended generations", () => {
+describe("delta strategy after the metadata of a node's previous runs is pruned", () => {
   test.each(["initiates", "responds"])(
     "converges without version gaps when the new replica %s",
     (role) => {

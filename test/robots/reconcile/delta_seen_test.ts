@@ -1,5 +1,6 @@
 /**
- * Tests when delta marks superseded versions as seen without transferring them.
+ * Tests the conditions under which the delta strategy marks overwritten versions as seen without
+ * transferring them.
  *
  * @module
  */
@@ -10,7 +11,7 @@ import { delta } from "../../../robots/reconcile/delta.ts";
 import { type VersionClaim, writePart } from "../../../robots/reconcile/delta_part.ts";
 import { Reconcilable } from "../../../robots/reconcile/reconcilable.ts";
 import { STRATEGY_CODES } from "../../../robots/reconcile/strategy.ts";
-import { message, OWN_KINDS } from "../../../robots/reconcile/entry_transfer.ts";
+import { message, FIRST_STRATEGY_KIND } from "../../../robots/reconcile/entry_transfer.ts";
 import {
   areEqual,
   idleBytes,
@@ -22,24 +23,24 @@ import { forgedWrite } from "../../support/kv_world.ts";
 import { runExchange } from "../../support/sync_exchange.ts";
 import { CONTENT, mapWithGaps, mapOf } from "../../support/version_states.ts";
 
-/** Message kinds that carry claims. See delta.ts. */
-const PART = OWN_KINDS + 2;
-const COMPLETE = OWN_KINDS + 4;
+/** Kinds of response messages that state which version ranges they cover. See delta.ts. */
+const PART = FIRST_STRATEGY_KIND + 2;
+const COMPLETE = FIRST_STRATEGY_KIND + 4;
 
 /** Returns whether `a` has seen every version that `b` has. */
 function hasSeenAll(a: Reconcilable, b: Reconcilable): boolean {
   return !exceedsVersions(b.entries.versions!.seen(), a.entries.versions!.seen());
 }
 
-describe("delta with superseded versions", () => {
-  test("adopts the peer's versions immediately after a complete single-message response", () => {
+describe("delta strategy with overwritten versions", () => {
+  test("marks the peer's versions as seen immediately if the whole response fits in one message", () => {
     const [a, b] = [new Reconcilable(new KvMap("a")), new Reconcilable(mapOf("b", 50, 3))];
     runExchange(...createSessionPair(delta, a, b, WIDE));
     expect(hasSeenAll(a, b)).toBe(true);
     expect(idleBytes(delta, a, b)).toBe(2 + 2 + 1 + (2 + 2) + 1);
   });
 
-  test("adopts the versions from a reverse query only after initiating an exchange", () => {
+  test("marks the peer's versions as seen only in an exchange that the local replica initiated", () => {
     const [a, b] = [new Reconcilable(new KvMap("a")), new Reconcilable(mapOf("b", 50, 3))];
     const [left, right] = createSessionPair(delta, a, b, WIDE);
     runExchange(right, left);
@@ -50,7 +51,7 @@ describe("delta with superseded versions", () => {
     expect(hasSeenAll(a, b)).toBe(true);
   });
 
-  test("adopts the peer's versions in the next exchange after a multi-message response", () => {
+  test("marks the peer's versions as seen one exchange later if the response spans several messages", () => {
     const [a, b] = [new Reconcilable(new KvMap("a")), new Reconcilable(mapWithGaps("b", 100))];
     const [left, right] = createSessionPair(delta, a, b, NARROW);
     runExchange(left, right);
@@ -61,8 +62,8 @@ describe("delta with superseded versions", () => {
     expect(runExchange(left, right).messages).toBe(1);
   });
 
-  test("does not adopt a version while its replacement from another origin is missing", () => {
-    // c's write to the key supersedes b's own write.
+  test("does not mark a version as seen until another node's write that replaced it has arrived", () => {
+    // Node c overwrites the value that node b wrote to the key.
     const b = new KvMap("b");
     b.set("key", CONTENT, 1000);
     for (let i = 0; i < 40; i++) b.set(`${i}`, CONTENT, 1000);
@@ -80,7 +81,7 @@ describe("delta with superseded versions", () => {
     expect(a.entries.versions!.seen().get("b")).toBe(undefined);
   });
 
-  test("does not adopt versions while an entry is rejected for a future timestamp", () => {
+  test("does not mark versions as seen while an entry is being rejected for its future timestamp", () => {
     const b = new KvMap("b");
     b.set("x", CONTENT, 1000);
     b.join(forgedWrite(1000, "b", [["b", 2]], 7, 1e9), 1e9);
@@ -93,7 +94,7 @@ describe("delta with superseded versions", () => {
     expect(areEqual(a, ahead)).toBe(true);
   });
 
-  test("does not adopt versions past an oversized entry", () => {
+  test("does not mark versions as seen if they follow an entry that is too large to send", () => {
     const b = new KvMap("b");
     b.set("first", CONTENT, 1000);
     b.set("large", new Uint8Array(600), 1000);
@@ -105,7 +106,7 @@ describe("delta with superseded versions", () => {
     expect(a.entries.versions!.seen()).toEqual(new Map([["b", 1]]));
   });
 
-  test("does not adopt a version superseded by an oversized entry from another origin", () => {
+  test("does not mark a version as seen if another node replaced it with an entry too large to send", () => {
     const c = new KvMap("c");
     c.set("key", CONTENT, 1000);
     const b = new KvMap("b");
@@ -117,7 +118,7 @@ describe("delta with superseded versions", () => {
     expect(a.entries.versions!.seen().size).toBe(0);
   });
 
-  test("requests the entries of a lost message again", () => {
+  test("requests entries again when the message that carried them is lost", () => {
     const [a, b] = [new Reconcilable(new KvMap("a")), new Reconcilable(mapWithGaps("b", 100))];
     const [left, right] = createSessionPair(delta, a, b, NARROW);
     const result = right.receive(left.begin(0)[0]!, 0);
@@ -128,7 +129,7 @@ describe("delta with superseded versions", () => {
     expect(areEqual(a, b)).toBe(true);
   });
 
-  test("does not adopt versions from a response to a stale query", () => {
+  test("does not mark versions as seen based on a response to an outdated query", () => {
     const [a, b] = [new Reconcilable(new KvMap("a")), new Reconcilable(mapOf("b", 3, 3))];
     const session = delta.createSession(a, WIDE);
     const result = delta.createSession(b, WIDE).receive(session.begin(0)[0]!, 0);
@@ -140,8 +141,8 @@ describe("delta with superseded versions", () => {
   });
 });
 
-describe("delta with false claims", () => {
-  /** Builds a response to `query` that has claims but no entries. */
+describe("delta strategy with a peer that falsely claims to have sent versions", () => {
+  /** Builds a response to `query` that claims to cover some versions but contains no entries. */
   function forgeClaims(
     kind: number,
     query: Uint8Array,
@@ -154,7 +155,7 @@ describe("delta with false claims", () => {
   }
 
   test.each([PART, COMPLETE])(
-    "still receives later writes from the claimed origin (message kind %i)",
+    "still receives later writes whose versions a peer falsely claimed to have sent (message kind %i)",
     (kind) => {
       const b = mapOf("b", 2, 1);
       const a = new Reconcilable(new KvMap("a"));
@@ -171,7 +172,7 @@ describe("delta with false claims", () => {
   );
 
   test.each([PART, COMPLETE])(
-    "does not store claims for unknown origins (message kind %i)",
+    "does not store version ranges that a peer reports for unknown writers (message kind %i)",
     (kind) => {
       const a = new Reconcilable(mapOf("a", 2, 1));
       const session = delta.createSession(a, WIDE);
@@ -185,13 +186,13 @@ describe("delta with false claims", () => {
   );
 });
 
-test("ends the exchange on equal vectors even if the entries differ", () => {
+test("ends the exchange when the version vectors are equal, even if the entries differ", () => {
   const [map, other] = [mapOf("a", 3, 1), new KvMap("b")];
   map.delete("a 0", 2000);
   const [a, b] = [new Reconcilable(map), new Reconcilable(other)];
   runExchange(...createSessionPair(delta, b, a, WIDE), {}, 1e6);
   const seenBy = new Map([["b", other.versions.seen()]]);
-  // Confirming a stable cut can take two passes (stable_cut.ts).
+  // It can take two calls to prove that a tombstone is safe to remove (see stable_cut.ts).
   expect([map.collect(seenBy), map.collect(seenBy)]).toContain(1);
   expect(map.size).toBe(2);
   expect(other.size).toBe(3);

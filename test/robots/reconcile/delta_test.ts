@@ -1,5 +1,5 @@
 /**
- * Tests delta convergence, pagination, limits and input validation.
+ * Tests the delta strategy's convergence, pagination, limits and input validation.
  *
  * @module
  */
@@ -17,7 +17,7 @@ import {
   type SyncSession,
   STRATEGY_CODES,
 } from "../../../robots/reconcile/strategy.ts";
-import { message, OWN_KINDS } from "../../../robots/reconcile/entry_transfer.ts";
+import { message, FIRST_STRATEGY_KIND } from "../../../robots/reconcile/entry_transfer.ts";
 import {
   areEqual,
   syncUntilEqual,
@@ -38,14 +38,14 @@ import {
 } from "../../support/version_states.ts";
 
 const CODE = STRATEGY_CODES.delta;
-const [QUERY, PART, LAST, COMPLETE] = [1, 2, 3, 4].map((kind) => OWN_KINDS + kind) as [
+const [QUERY, PART, LAST, COMPLETE] = [1, 2, 3, 4].map((kind) => FIRST_STRATEGY_KIND + kind) as [
   number,
   number,
   number,
   number,
 ];
 
-test("rejects unversioned types and reports the reason", () => {
+test("rejects data types without versioned updates and reports the reason", () => {
   const set = new Reconcilable(new GSet());
   expect(delta.unsupportedReason(set)).toBe("the data type has no versioned updates");
   expect(() => delta.createSession(set, WIDE)).toThrow(TypeError);
@@ -65,7 +65,7 @@ describe("a single delta exchange", () => {
     },
   );
 
-  test("takes two hops for a one-sided difference and three for a two-sided one", () => {
+  test("takes two network hops if one replica is missing entries and three if both are", () => {
     const logs = writers(9);
     const empty = ORIGINS.map(() => 0);
     const all = ORIGINS.map(() => 9);
@@ -75,7 +75,7 @@ describe("a single delta exchange", () => {
     expect(runExchange(...createSessionPair(delta, c, d, WIDE)).hops).toBe(3);
   });
 
-  test("paginates vectors that exceed one message", () => {
+  test("paginates version vectors that do not fit in one message", () => {
     const names = Array.from({ length: 300 }, (_, i) => `origin ${i}`);
     const logs = writers(1, names);
     const a = partialLog(
@@ -94,12 +94,12 @@ describe("a single delta exchange", () => {
   });
 });
 
-test("sends or skips entries near the size limit without exceeding it", () => {
+test("never exceeds the message size limit when an entry is close to that limit", () => {
   for (let size = 370; size < 520; size++) {
     const map = new KvMap("a node with a long name");
     map.set("small", CONTENT, 1000);
-    // Superseding this write leaves a gap before the large entry, so its message also needs a
-    // claim.
+    // Overwriting this key leaves a version gap before the large entry, so the message with that
+    // entry must also encode a version range.
     map.set("twice", CONTENT, 1000);
     map.set("large", new Uint8Array(size), 1000);
     map.set("twice", CONTENT, 1000);
@@ -134,7 +134,7 @@ test("resumes an interrupted paginated exchange at the same page", () => {
   expect(pageOf(second)).not.toEqual(pageOf(first));
 });
 
-test("a large backlog from one origin does not starve the others in the first burst", () => {
+test("includes entries from the other writers in the first response even if one writer has a large backlog", () => {
   const names = ["busy", "calm", "zeal"];
   const [busy, calm, zeal] = writers(2000, names) as [EventLog, EventLog, EventLog];
   const full = partialLog("b", [busy, calm, zeal], [2000, 3, 3]);
@@ -157,7 +157,7 @@ describe("delta with small messages over a faulty link", () => {
     { messageBytesMax: 512, burstMessagesMax: 1 },
     { messageBytesMax: 700, burstMessagesMax: 5 },
   ];
-  test.each(limits)("converges with bursts of $burstMessagesMax", (limit) => {
+  test.each(limits)("converges with at most $burstMessagesMax replies per message", (limit) => {
     for (let seed = 0; seed < 4; seed++) {
       const random = seededRandom(`delta ${seed}`);
       const link = { random, loss: 0.3, duplicate: 0.3, reorder: 0.3 };
@@ -246,8 +246,8 @@ describe("delta with a malicious peer", () => {
   const queryHeader = (): ByteWriter => message(CODE, QUERY).fixed(1, 1);
   const MAX = 2 ** 53 - 1;
 
-  test("sends only a reverse query to a peer that claims every version", () => {
-    const all = message(CODE, OWN_KINDS).fixed(1, 1).fixed(0, 1).number(ORIGINS.length);
+  test("replies with only a query when the peer claims to have every version", () => {
+    const all = message(CODE, FIRST_STRATEGY_KIND).fixed(1, 1).fixed(0, 1).number(ORIGINS.length);
     for (const origin of ORIGINS) all.text(origin).number(MAX);
     const result = delta.createSession(anyLog(), NARROW).receive(all.number(0).finish(), 0);
     expect(result).toMatchObject({ kind: "accepted", replies: [{ 1: QUERY }] });
@@ -255,9 +255,12 @@ describe("delta with a malicious peer", () => {
 
   const malformed: [string, ByteWriter][] = [
     ["an empty origin name", queryHeader().fixed(0, 1).number(1).text("").number(1).number(0)],
-    ["a duplicate origin", queryHeader().fixed(0, 1).number(2).raw(twice("a")).number(0)],
     [
-      "an origin before the page cursor",
+      "a duplicate origin",
+      queryHeader().fixed(0, 1).number(2).raw(encodeDuplicateOrigin("a")).number(0),
+    ],
+    [
+      "an origin name that sorts before the pagination cursor",
       queryHeader().fixed(2, 1).text("m").number(1).text("a").number(1).number(0),
     ],
     ["an empty page", queryHeader().fixed(1, 1).text("m").number(0).number(0)],
@@ -270,27 +273,27 @@ describe("delta with a malicious peer", () => {
         .number(0),
     ],
     [
-      "a run with an invalid origin index",
+      "a version range with an invalid origin index",
       queryHeader().fixed(0, 1).number(0).number(1).number(0).number(1).number(0),
     ],
     [
-      "a run beyond the safe integer range",
+      "a stored version range that exceeds the largest safe integer",
       queryHeader().fixed(0, 1).number(1).text("a").number(MAX).number(1).raw(run()),
     ],
     [
-      "a claim beyond the safe integer range",
+      "a claimed version range that exceeds the largest safe integer",
       message(CODE, PART).number(1).text("a").number(MAX).number(1).number(0),
     ],
     [
-      "a claim with an empty range",
+      "a claimed version range that is empty",
       message(CODE, PART).number(1).text("a").number(1).number(0).number(0),
     ],
     [
-      "a claim with an empty origin name",
+      "a claimed version range with an empty origin name",
       message(CODE, PART).number(1).text("").number(0).number(1).number(0),
     ],
     [
-      "fewer claims than declared",
+      "fewer version ranges than declared",
       message(CODE, COMPLETE)
         .fixed(1, 1)
         .number(2 ** 40)
@@ -304,7 +307,7 @@ describe("delta with a malicious peer", () => {
     expect(result).toEqual({ kind: "refused", reason: "malformed" });
   });
 
-  test("merges valid entries next to a conflicting one, then refuses the repeated message", () => {
+  test("merges the valid entries of a message that has a conflicting entry, and refuses the message if it is resent", () => {
     const forged = new EventLog(ORIGINS[0]!);
     const honest = new EventLog("else");
     honest.append(Uint8Array.of(7));
@@ -319,7 +322,7 @@ describe("delta with a malicious peer", () => {
     expect(state.index.digest).toEqual(digest);
   });
 
-  test("follows up on a truncated response only if it made progress", () => {
+  test("sends another query after a truncated response only if that response made progress", () => {
     const session = delta.createSession(anyLog(), NARROW);
     session.begin(0);
     const last = message(CODE, LAST).text("").number(0).number(0).finish();
@@ -330,7 +333,7 @@ describe("delta with a malicious peer", () => {
   });
 });
 
-function twice(origin: string): Uint8Array {
+function encodeDuplicateOrigin(origin: string): Uint8Array {
   return message(1, origin.charCodeAt(0)).fixed(1, 1).text(origin).fixed(1, 1).finish();
 }
 

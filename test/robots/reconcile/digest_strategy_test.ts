@@ -1,5 +1,5 @@
 /**
- * Tests the digest strategy and its short IDs.
+ * Tests the digest strategy and the truncated entry IDs that it exchanges.
  *
  * @module
  */
@@ -18,7 +18,7 @@ import {
 } from "../../../robots/reconcile/digest_ids.ts";
 import { Reconcilable } from "../../../robots/reconcile/reconcilable.ts";
 import { STRATEGY_CODES } from "../../../robots/reconcile/strategy.ts";
-import { message, OWN_KINDS } from "../../../robots/reconcile/entry_transfer.ts";
+import { message, FIRST_STRATEGY_KIND } from "../../../robots/reconcile/entry_transfer.ts";
 import {
   areEqual,
   syncUntilEqual,
@@ -113,7 +113,7 @@ test("transfers 10,000 entries at 50% message loss", () => {
   ).toBeGreaterThan(0);
 });
 
-test("sizes short IDs for a collision probability below 1/1000", () => {
+test("makes truncated IDs long enough to keep the collision probability below 1/1000", () => {
   expect(shortIdBytes(0, 0)).toBe(4);
   expect(shortIdBytes(2000, 2000)).toBe(4);
   expect(shortIdBytes(2100, 2100)).toBe(5);
@@ -129,7 +129,7 @@ test("uses about four bytes per ID for 10,000 entries", () => {
   expect(bytes / 10_000).toBeLessThan(4.1);
 });
 
-test("resolves a short ID collision between replicas in later exchanges", () => {
+test("eventually syncs two entries on different replicas whose truncated IDs collide", () => {
   const [first, second] = findCollision();
   const [a, b] = [new GSet(), new GSet()];
   a.add(first);
@@ -141,7 +141,7 @@ test("resolves a short ID collision between replicas in later exchanges", () => 
   expect(syncUntilEqual(pair, sessions, {}, 3)).toBeLessThanOrEqual(3);
 });
 
-test("transfers both entries when their short IDs collide on one replica", () => {
+test("transfers both entries when their truncated IDs collide on the same replica", () => {
   const [a, b] = [new GSet(), new GSet()];
   for (const element of findCollision()) b.add(element);
   const pair = [new Reconcilable(a), new Reconcilable(b)] as const;
@@ -163,7 +163,7 @@ test("lists every ID exactly once across pages", () => {
   expect(found.sort((x, y) => x - y)).toEqual(Array.from({ length: 300 }, (_, slot) => slot));
 });
 
-test("superseded entries do not block progress with single-message bursts", () => {
+test("makes progress despite overwritten entries when limited to one reply per message", () => {
   const b = new KvMap("b");
   b.set("key", CONTENT, 1000);
   const a = new KvMap("a");
@@ -196,7 +196,7 @@ function findCollision(): [string, string] {
 }
 
 function pageOf(): ByteWriter {
-  return message(CODE, OWN_KINDS + 1);
+  return message(CODE, FIRST_STRATEGY_KIND + 1);
 }
 
 test.each([

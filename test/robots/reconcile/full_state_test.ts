@@ -9,7 +9,7 @@ import { seededRandom } from "../../../robots/engine/random.ts";
 import { fullState } from "../../../robots/reconcile/full_state.ts";
 import { Reconcilable } from "../../../robots/reconcile/reconcilable.ts";
 import { STRATEGY_CODES } from "../../../robots/reconcile/strategy.ts";
-import { message, OWN_KINDS } from "../../../robots/reconcile/entry_transfer.ts";
+import { message, FIRST_STRATEGY_KIND } from "../../../robots/reconcile/entry_transfer.ts";
 import {
   areEqual,
   syncUntilEqual,
@@ -36,13 +36,14 @@ test("detects equal states with one small message", () => {
   expect(idleBytes(fullState, setOf(0, 0), setOf(0, 0))).toBe(2 + 1 + 8 + 1 + 1);
 });
 
-test("syncs both sides in one exchange regardless of the number of bursts", () => {
+test("syncs both replicas in one exchange, however many batches of messages it takes", () => {
   for (const limits of [WIDE, NARROW, { messageBytesMax: 512, burstMessagesMax: 2 }]) {
     const [a, b] = [setOf(0, 2000), setOf(1000, 3000)];
     const stats = runExchange(...createSessionPair(fullState, a, b, limits));
     expect(areEqual(a, b)).toBe(true);
     expect(a.index.count).toBe(3000);
-    // Each state is sent once with little overhead. By then, b's state may include a's entries.
+    // Each replica sends its state once, with little overhead. By the time `b` sends its state, it
+    // may already include entries from `a`.
     const all = a.index.bytesTotal;
     expect(stats.bytes).toBeLessThan((5 / 3) * all * 1.15);
   }
@@ -54,7 +55,7 @@ test("sends all entries to an empty replica", () => {
   expect(areEqual(a, b)).toBe(true);
 });
 
-test("converges with single-message bursts when both sides initiate", () => {
+test("converges with only one reply per message when both replicas initiate exchanges", () => {
   const [a, b] = [setOf(0, 100), setOf(50, 150)];
   const limits = { messageBytesMax: 512, burstMessagesMax: 1 };
   const [left, right] = createSessionPair(fullState, a, b, limits);
@@ -115,9 +116,9 @@ test("an oversized entry does not block the others", () => {
   expect(b.index.count).toBe(100);
 });
 
-test("restarts at slot 0 for an out-of-range cursor", () => {
+test("starts from the first entry when a query's cursor is out of range", () => {
   const state = setOf(0, 10);
-  const beyond = message(CODE, OWN_KINDS + 1)
+  const beyond = message(CODE, FIRST_STRATEGY_KIND + 1)
     .number(0)
     .fixed(0)
     .fixed(0)

@@ -139,7 +139,7 @@ describe.each(STRATEGY_NAMES)("%s", (strategy) => {
     },
   );
 
-  test("rejects oversized, empty, truncated and unknown-strategy messages", () => {
+  test("rejects messages that are oversized, empty or truncated, or that use an unknown strategy", () => {
     const state = stateOf(types[0]!, "n", 30, seededRandom("1"));
     const session = strategyOf(strategy).createSession(state, LIMITS);
     const code = STRATEGY_CODES[strategy];

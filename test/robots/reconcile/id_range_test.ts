@@ -47,7 +47,7 @@ function anyIdsOf(range: IdRange) {
     .map((values) => ({ range, ids: values.map(idOf).sort(compareIds) }));
 }
 
-test("compares and indexes IDs as big-endian integers", () => {
+test("treats IDs as big-endian integers when comparing them and reading their bytes", () => {
   fc.assert(
     fc.property(anyId, anyId, fc.nat(8), fc.nat(7), (a, b, bytes, position) => {
       expect(compareIds(a, b) < 0).toBe(valueOf(a) < valueOf(b));
@@ -84,7 +84,7 @@ describe("ID list encoding", () => {
     );
   });
 
-  test("omits the prefix shared by the range", () => {
+  test("omits the prefix that all IDs in the range share", () => {
     const writer = new ByteWriter();
     const range = { from: { high: 0x12345600, low: 0 }, to: { high: 0x12345700, low: 0 } };
     writeIds(writer, range, [{ high: 0x12345678, low: 9 }]);

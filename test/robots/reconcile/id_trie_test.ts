@@ -109,7 +109,7 @@ describe("IdTrie depth", () => {
     expect(depths).toEqual([0, 1, 2, 3]);
   });
 
-  test("reaches the same depth when built in bulk", () => {
+  test("has the same depth whether it is built all at once or incrementally", () => {
     expect(new IdTrie(state.index).depth).toBe(trie.depth);
   });
 
@@ -150,7 +150,7 @@ describe("hashOf", () => {
     );
   });
 
-  test("does not hash a range to the XOR of its subranges' hashes", () => {
+  test("gives a range a hash that differs from the XOR of its subranges' hashes", () => {
     const part = { count: 1, high: 12345, low: 678 };
     const [a, b] = [hashOf(part), hashOf({ count: 1, high: 99, low: 1 })];
     const combined = hashOf({ count: 2, high: 12345 ^ 99, low: 678 ^ 1 });

@@ -13,7 +13,10 @@ import { type ReceiveResult, STRATEGY_CODES } from "../../../robots/reconcile/st
 import { NARROW, testRangeHashStrategy, pairOf, setOf } from "../../support/narrowing.ts";
 import { runExchange } from "../../support/sync_exchange.ts";
 
-/** Seven hops: root, three levels of hashes, IDs, request, entries. */
+/**
+ * An exchange takes seven network hops: the root hash, three levels of child hashes, the ID lists,
+ * the request and the entries.
+ */
 testRangeHashStrategy(merkle, 7);
 
 const ROOT = 3;
@@ -52,14 +55,14 @@ function hashes(writer: ByteWriter): ByteWriter {
   return writer.raw(new Uint8Array(16 * 8).fill(7));
 }
 
-test("batches all differing nodes of a level into one message", () => {
+test("sends all differing nodes at the same tree level in one message", () => {
   const [a, b] = pairOf({ both: 3000, a: 30, b: 30 });
   const limits = { messageBytesMax: 128 * 1024, burstMessagesMax: 16 };
   const stats = runExchange(merkle.createSession(a, limits), merkle.createSession(b, limits));
   expect(stats.messages).toBeLessThanOrEqual(stats.hops + 1);
 });
 
-test("requests a locally empty subtree with an empty ID list", () => {
+test("sends an empty ID list to request a subtree in which it has no entries", () => {
   const names = namesWhere(2000, () => true);
   const some = names.filter((name) => idOf(name).high >>> 28 !== 0xf);
   const [a, b] = [stateOf(some), stateOf(names)];
@@ -77,8 +80,8 @@ test("requests a locally empty subtree with an empty ID list", () => {
   expect(a.index.digest).toEqual(b.index.digest);
 });
 
-test("descends below the trie depth for IDs with a long shared prefix", () => {
-  // A writer can craft IDs. These put more in one bucket than a message can list.
+test("keeps splitting beyond the trie's leaf level when many IDs share a long prefix", () => {
+  // Simulate a malicious writer that crafts more IDs for one bucket than fit in a message.
   const names = namesWhere(150, ({ high }) => high >>> 24 === 0xab);
   const [a, b] = [stateOf(names.slice(0, 100)), stateOf(names.slice(50))];
   const stats = runExchange(merkle.createSession(a, NARROW), merkle.createSession(b, NARROW));
@@ -94,7 +97,7 @@ describe("merkle message validation", () => {
     ["with an empty hash list", header(HASHES).fixed(0, 1)],
     ["with an empty list of ID nodes", header(IDS).fixed(0, 1)],
     [
-      "with hashes below the last level",
+      "with hashes below the deepest tree level",
       hashes(header(HASHES).fixed(16, 1).raw(new Uint8Array(8))),
     ],
     ["with IDs below the last level", header(IDS).fixed(17, 1).raw(new Uint8Array(9)).number(0)],

@@ -10,7 +10,7 @@ import { STRATEGY_CODES } from "../../../robots/reconcile/strategy.ts";
 import { NARROW, testRangeHashStrategy, pairOf, setOf } from "../../support/narrowing.ts";
 import { runExchange } from "../../support/sync_exchange.ts";
 
-/** Content types of a range. */
+/** Tags for the data that accompanies an ID range in a message. */
 const SKIP = 0;
 const HASH = 1;
 const IDS = 2;
@@ -29,8 +29,9 @@ function deliver(bytes: readonly number[], kind = 3) {
 }
 
 /**
- * Ten hops: root, four eight-way splits, IDs, request and entries. Two more are allowed for skewed
- * IDs, where a split shrinks the range only for the side that made it.
+ * An exchange takes eight network hops: the root hash, four eight-way splits, the ID lists, the
+ * request and the entries. Two more are allowed for unevenly distributed IDs, where a split shrinks
+ * the range only for the replica that made it.
  */
 testRangeHashStrategy(rangeBased, 10);
 
@@ -77,7 +78,7 @@ describe("range_based message validation", () => {
     ],
     ["with a trailing zero in a bound", [head(HASH, 0, 2), 1, 0, ...hash]],
     [
-      "with a non-maximal shared prefix",
+      "with a range bound that understates its shared prefix length",
       [head(HASH, 0, 1), 1, ...hash, head(HASH, 0, 2), 1, 2, ...hash],
     ],
     ["with a shared prefix longer than its bound", [head(HASH, 5, 4), 1, ...hash]],
@@ -90,11 +91,11 @@ describe("range_based message validation", () => {
     expect(deliver(bytes, kind)).toEqual({ kind: "refused", reason: "malformed" });
   });
 
-  test("decodes full-length bounds that differ only in the last byte", () => {
+  test("decodes 8-byte range bounds that differ only in the last byte", () => {
     // Adjacent bounds enclose exactly one ID.
     const bytes = [head(SKIP, 0, 8), ...hash, head(IDS, 7, 8), 9, 1, 8];
     const result = deliver(bytes);
-    // The reply requests that ID by its lower half.
+    // The reply requests the missing entry by the lower half of its ID.
     expect(result).toMatchObject({ kind: "accepted", items: 0 });
     expect(result.kind === "accepted" && [...result.replies[0]!]).toEqual([
       STRATEGY_CODES.range_based,

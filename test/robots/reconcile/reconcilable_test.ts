@@ -1,4 +1,7 @@
-/** Tests how Reconcilable.merge handles new, future, malformed and conflicting entries. */
+/**
+ * Tests how Reconcilable.merge handles entries that are new, malformed, conflicting or timestamped
+ * in the future.
+ */
 import { expect, test } from "vitest";
 import { encodeState, type Entries } from "../../../robots/crdt/entries.ts";
 import { EventLog } from "../../../robots/crdt/event_log.ts";

@@ -32,7 +32,7 @@ function add(decoder: RibltDecoder, remote: Reconcilable, from: number, to: numb
   expect(decoder.read(readerOf(remote, from, to), { from, to })).toBe(true);
 }
 
-/** Resolves a decoded difference to set elements. */
+/** Converts a decoded difference into the set elements to send and to request. */
 function elementsOf(local: Reconcilable, remote: Reconcilable, { toSend, toRequest }: Difference) {
   return {
     toSend: toSend.map((slot) => local.index.keyAt(slot)!).sort(),
@@ -76,7 +76,7 @@ test.each([
   [100, 1.9],
   [1000, 1.55],
   [10_000, 1.41],
-])("%i differences need at most %f symbols each", (differences, symbolsEach) => {
+])("decodes %i differences with at most %f symbols per difference", (differences, symbolsEach) => {
   for (let seed = 0; seed < 10_000 / differences && seed < 50; seed++) {
     const names = Array.from({ length: differences }, (_, i) => `${seed}:${i}`);
     const half = differences / 2;
@@ -89,7 +89,7 @@ test.each([
   }
 });
 
-test("fails to decode with too few symbols and reports the gaps", () => {
+test("fails to decode with too few symbols and reports which symbols are missing", () => {
   const [local, remote] = [stateOf([]), stateOf([1, 2, 3, 4, 5, 6, 7, 8])];
   const decoder = decoderOf(remote);
   add(decoder, remote, 3, 5);
@@ -110,7 +110,7 @@ test("rejects symbols that do not match the digest", () => {
   expect(decoderOf(remote).read(readerOf(other, 0, 5), { from: 0, to: 5 })).toBe(false);
 });
 
-test("decodes two IDs whose XOR passes the checksum as a false third ID", () => {
+test("decodes two IDs even if their XOR passes the checksum and looks like a third ID", () => {
   const all = stateOf(Array.from({ length: 600 }, (_, i) => i));
   const { high, low, slotsEnd } = all.index;
   const collisions: [string, string][] = [];
@@ -129,16 +129,17 @@ test("decodes two IDs whose XOR passes the checksum as a false third ID", () => 
     const decoder = decoderOf(remote);
     add(decoder, remote, 0, 20);
     const difference = decoder.decode(local.symbols, local.index)!;
-    // The false ID is decoded twice, adding two requests that match no entry.
+    // The spurious third ID is decoded twice, which adds two requests that match no entry.
     expect(difference.toRequest.length).toBe(4);
     expect(elementsOf(local, remote, difference).toRequest).toEqual(pair.toSorted());
   }
 });
 
-test("terminates on adversarial symbols", () => {
+test("terminates on symbols crafted to cause an infinite loop", () => {
   const local = stateOf([]);
   const remote = stateOf(["x"]);
-  // Removing the ID from symbols that lack it inserts it there, so it is rediscovered in a loop.
+  // XORing an ID out of a symbol that does not contain it adds the ID instead, so the decoder keeps
+  // finding the same ID.
   const { high, low } = remote.index;
   const indexes = [1, 2, 3, 4, 5, 6, 7, 8].filter((i) => isMapped(high[0]!, low[0]!, i));
   expect(indexes.length).toBeGreaterThan(0);

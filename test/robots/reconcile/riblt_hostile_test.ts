@@ -15,15 +15,15 @@ import {
   type SyncSession,
   STRATEGY_CODES,
 } from "../../../robots/reconcile/strategy.ts";
-import { ENTRIES, OWN_KINDS } from "../../../robots/reconcile/entry_transfer.ts";
+import { ENTRIES, FIRST_STRATEGY_KIND } from "../../../robots/reconcile/entry_transfer.ts";
 import { numberedStrings, RibltPeer, createPeerPair } from "../../support/riblt_peers.ts";
 import { runExchange } from "../../support/sync_exchange.ts";
 
 const SMALL: Limits = { messageBytesMax: MESSAGE_BYTES_MIN, burstMessagesMax: 4 };
 
-const OPEN = OWN_KINDS;
-const MORE = OWN_KINDS + 1;
-const SYMBOLS = OWN_KINDS + 2;
+const OPEN = FIRST_STRATEGY_KIND;
+const MORE = FIRST_STRATEGY_KIND + 1;
+const SYMBOLS = FIRST_STRATEGY_KIND + 2;
 
 interface SymbolsFields {
   readonly digest?: { high: number; low: number };
@@ -63,7 +63,7 @@ function moreMessage(
   return writer.finish();
 }
 
-test("random messages neither throw nor change the state", () => {
+test("handles random messages without throwing or changing the state", () => {
   const peer = new RibltPeer(numberedStrings("x", 40));
   const { digest } = peer.state.index;
   const anyMessage = fc
@@ -80,7 +80,7 @@ test("random messages neither throw nor change the state", () => {
   expect(peer.state.index.digest).toEqual(digest);
 });
 
-test("recovers from a corrupted or truncated message without inventing entries", () => {
+test("recovers from a corrupted or truncated message without adding spurious entries", () => {
   fc.assert(
     fc.property(fc.nat(), fc.nat(), fc.integer({ min: 1, max: 255 }), (when, where, change) => {
       const [a, b] = createPeerPair(30, 20, 20);
@@ -141,7 +141,7 @@ test("rejects symbols with the same digest but a different entry count", () => {
   expect(peer.session.receive(bytes, 0)).toEqual({ kind: "refused", reason: "contradictory" });
 });
 
-test("stops requesting undecodable symbols at the limit for the entry counts", () => {
+test("stops requesting more symbols when decoding still fails at the symbol limit", () => {
   const peer = new RibltPeer(numberedStrings("x", 100));
   const digest = peer.state.index.digest;
   let [request] = peer.session.begin(0);
@@ -167,11 +167,11 @@ test("stops requesting undecodable symbols at the limit for the entry counts", (
   expect([requested, from]).toEqual([limit, limit]);
   expect(peer.state.symbols.end).toBeLessThanOrEqual(1.125 * limit);
   expect(peer.state.index.digest).toEqual(digest);
-  // The decoder is discarded.
+  // The session has discarded its decoder, so the next exchange starts from scratch.
   expect(peer.session.begin(0)[0]![1]).toBe(OPEN);
 });
 
-test("enforces the symbol limit on a burst that never ends", () => {
+test("enforces the symbol limit when a peer never stops sending symbols", () => {
   const peer = new RibltPeer(["x"]);
   peer.session.begin(0);
   const limit = 2 * (1 + 5) + 1024;
@@ -182,7 +182,7 @@ test("enforces the symbol limit on a burst that never ends", () => {
   expect([deliver(0, limit), deliver(limit, 1)]).toEqual(["accepted", "refused"]);
 });
 
-test("bounds the response to any symbol request", () => {
+test("limits the size of its response, however many symbols are requested", () => {
   const peer = new RibltPeer(numberedStrings("x", 100), SMALL);
   const respond = (bytes: Uint8Array) => peer.session.receive(bytes, 0);
   const far = 2 * (100 + 5) + 1024;
@@ -207,14 +207,15 @@ test("bounds the response to any symbol request", () => {
     expect(respond(bytes)).toEqual({ kind: "refused", reason: "malformed" });
   }
   expect(peer.state.symbols.end).toBeLessThanOrEqual(far);
-  // A request for a different digest restarts at symbol 0 under the same limit.
+  // If the request's digest does not match the state, the response starts at symbol 0 and has the
+  // same size limit.
   const other = new RibltPeer(["y"]);
   const restarted = other.session.receive(moreMessage(peer, 5, 2 ** 53 - 1, 0, 1), 0);
   expect(restarted.kind === "accepted" && restarted.replies.length).toBe(1);
   expect(other.state.symbols.end).toBe(2 * (1 + 5) + 1024);
 });
 
-test("discards the decoder when local removals lower the symbol limit below its range", () => {
+test("restarts the exchange when removing local entries puts already received symbols over the symbol limit", () => {
   const peer = new RibltPeer(numberedStrings("x", 100));
   peer.session.begin(0);
   const bytes = symbolsMessage({ from: 1200, symbols: 2, following: 1 });

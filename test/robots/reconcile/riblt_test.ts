@@ -14,7 +14,7 @@ import {
   MESSAGE_BYTES_MIN,
   type SyncSession,
 } from "../../../robots/reconcile/strategy.ts";
-import { ENTRIES, OWN_KINDS, REQUEST } from "../../../robots/reconcile/entry_transfer.ts";
+import { ENTRIES, FIRST_STRATEGY_KIND, REQUEST } from "../../../robots/reconcile/entry_transfer.ts";
 import {
   LIMITS,
   numberedStrings,
@@ -25,9 +25,9 @@ import { runExchange } from "../../support/sync_exchange.ts";
 
 const SMALL: Limits = { messageBytesMax: MESSAGE_BYTES_MIN, burstMessagesMax: 4 };
 
-const OPEN = OWN_KINDS;
-const MORE = OWN_KINDS + 1;
-const SYMBOLS = OWN_KINDS + 2;
+const OPEN = FIRST_STRATEGY_KIND;
+const MORE = FIRST_STRATEGY_KIND + 1;
+const SYMBOLS = FIRST_STRATEGY_KIND + 2;
 
 /** Session wrapper that counts outgoing messages and bytes by kind. */
 class CountingSession implements SyncSession {
@@ -85,13 +85,13 @@ describe("riblt overhead", () => {
     { differences: 100, times: 2.5 },
     { differences: 1000, times: 2.3 },
   ])(
-    "finds $differences differences within $times times the theoretical minimum size",
+    "finds $differences differences using at most $times times the theoretical minimum number of bytes",
     ({ differences, times }) => {
       const costs: number[] = [];
       let firstTime = 0;
       const rounds = 25;
       for (let seed = 0; seed < rounds; seed++) {
-        // Alternate between two-sided and one-sided differences.
+        // With even seeds, both replicas are missing entries. With odd seeds, only one is.
         const half = seed % 2 === 0 ? differences / 2 : 0;
         const [a, b] = createPeerPair(2000, half, differences - half, LIMITS, `${seed}`);
         const [sessionA, sessionB] = [
@@ -115,7 +115,7 @@ describe("riblt overhead", () => {
     },
   );
 
-  test("sends each missing entry once and uses four bytes per request", () => {
+  test("sends each missing entry once and uses four bytes to request it", () => {
     const [a, b] = createPeerPair(500, 40, 60);
     const [sessionA, sessionB] = [new CountingSession(a.session), new CountingSession(b.session)];
     runExchange(sessionA, sessionB);
@@ -126,7 +126,7 @@ describe("riblt overhead", () => {
     );
   });
 
-  test("symbolsFor exceeds the difference count and approaches 1.35 symbols per difference", () => {
+  test("symbolsFor returns more symbols than differences, approaching 1.35 symbols per difference", () => {
     for (const differences of [0, 1, 10, 1e3, 1e6]) {
       expect(symbolsFor(differences)).toBeGreaterThan(differences);
     }
@@ -150,7 +150,7 @@ describe("riblt limits", () => {
     expect(result.kind === "accepted" && result.replies.length).toBe(SMALL.burstMessagesMax);
   });
 
-  test("reuses decoded symbols while transferring a large difference in batches", () => {
+  test("transfers a large difference in batches without fetching the symbols again", () => {
     const [a, b] = createPeerPair(0, 0, 3000, SMALL);
     const [sessionA, sessionB] = [new CountingSession(a.session), new CountingSession(b.session)];
     untilEqual(a, b, () => runExchange(sessionA, sessionB), 50);
@@ -159,7 +159,7 @@ describe("riblt limits", () => {
   });
 
   test.each([0, 20])(
-    "reopens the exchange after an unanswered request (%i entries sent)",
+    "restarts the exchange when an entry request goes unanswered (after sending %i entries)",
     (given) => {
       const [a, b] = createPeerPair(10, given, 50);
       runExchange(a.session, {
@@ -203,7 +203,7 @@ describe("riblt over a faulty link", () => {
     );
   });
 
-  test("requests only the symbols of a lost message again", () => {
+  test("requests only the missing symbols after a message is lost", () => {
     const [a, b] = createPeerPair(0, 0, 150, { ...SMALL, burstMessagesMax: 16 });
     const result = b.session.receive(a.session.begin(0)[0]!, 0);
     const symbols = result.kind === "accepted" ? result.replies : [];
@@ -219,7 +219,7 @@ describe("riblt over a faulty link", () => {
     ]);
   });
 
-  test("replies only once to a duplicated burst", () => {
+  test("replies only once when a batch of symbol messages is delivered twice", () => {
     const [a, b] = createPeerPair(0, 0, 4000, SMALL);
     const result = b.session.receive(a.session.begin(0)[0]!, 0);
     const symbols = result.kind === "accepted" ? result.replies : [];

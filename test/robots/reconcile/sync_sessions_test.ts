@@ -28,7 +28,7 @@ function createSessions(state: Entries, options: SyncOptions = {}): SyncSessions
   return new SyncSessions(new Reconcilable(state), options);
 }
 
-/** Adapts `local` to a single session with `peer`. */
+/** Wraps `local` as a `SyncSession` that communicates only with `peer`. */
 function sessionOf(local: SyncSessions, peer: string): SyncSession {
   return {
     begin: (nowMs) => local.begin(peer, nowMs),
@@ -67,7 +67,7 @@ describe("auto strategy", () => {
     expect(remote.choiceWith("a")!.reason).toMatch(/^riblt: symbols for about 1 differences /);
   });
 
-  test("estimates the difference from the previous exchange", () => {
+  test("uses the previous exchange to estimate the number of differing entries", () => {
     const [a, b] = [setOf(0, 1000), setOf(0, 10)];
     const [local, remote] = [createSessions(a), createSessions(b)];
     runExchange(sessionOf(local, "b"), sessionOf(remote, "a"));
@@ -90,7 +90,7 @@ describe("auto strategy", () => {
 describe("SyncSessions after tombstone collection", () => {
   const all = STRATEGY_NAMES.filter((name) => name !== "delta");
   test.each([1, 120].flatMap((count) => all.map((strategy) => [count, strategy] as const)))(
-    "propagates %i collected deletions to a returning replica with %s",
+    "propagates %i deletions to a rejoining replica after their tombstones were removed, using %s",
     (count, strategy) => {
       const [offline, online] = [new KvMap("a"), new KvMap("b")];
       for (let i = 0; i < 500; i++) offline.set(`k${i}`, Uint8Array.of(i), 1000);
@@ -112,7 +112,7 @@ describe("SyncSessions after tombstone collection", () => {
 });
 
 test.each(["few", "many"])(
-  "full_state does not echo entries when the side with %s entries initiates",
+  "full_state does not send received entries back when the replica with %s entries initiates",
   (initiator) => {
     const [few, many] = [setOf(5000, 5001), setOf(0, 2000)];
     const options = { strategy: "full_state" } as const;
@@ -138,7 +138,7 @@ describe("SyncSessions limits", () => {
     expect(deliver(1499)).toBe("rate_limited");
     expect(local.receive("c", handshake, 1499).kind).toBe("accepted");
     expect(deliver(1500)).toBe("accepted");
-    // A backward clock jump also starts a new window.
+    // Moving the clock backward also starts a new rate limit window.
     for (let i = 0; i < MESSAGES_PER_SECOND_MAX; i++) deliver(1500);
     expect(deliver(1501)).toBe("rate_limited");
     expect(deliver(10)).toBe("accepted");

@@ -75,7 +75,7 @@ describe("connect (commands role)", () => {
     expect(ms).toBeLessThan(BOUNDED_MS);
     for (const [failed] of (await pipeline) ?? []) expect(failed).toBeInstanceOf(Error);
     await whenReady(redis, READY_MS);
-    // A resent write would reach Redis before this one.
+    // If the client had resent an earlier write, that write would reach Redis before this one.
     await redis.xadd(key, "*", "n", "4");
     expect(await other.xlen(key)).toBe(4);
     await other.del(key);
@@ -125,7 +125,7 @@ describe("connect (commands role)", () => {
 });
 
 describe("connect (blocking role)", () => {
-  it("does not time out during a maximum-length BLOCK", async () => {
+  it("does not time out during a blocking read of the maximum duration", async () => {
     const redis = await open(redisUrl, { role: "blocking", blockMsMax: 100 });
     expect(await redis.xread("BLOCK", 100, "STREAMS", freshRun(), "$")).toBeNull();
   });

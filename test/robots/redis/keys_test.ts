@@ -20,25 +20,25 @@ describe("runKeys", () => {
   const keys = runKeys("demo" as RunName);
   const robot = robotId("r1");
   const names = Object.values(keys).filter((name) => typeof name === "string");
-  const ofRobot = [keys.inbox(robot), keys.lease(robot)];
+  const robotKeys = [keys.inbox(robot), keys.lease(robot)];
 
   it("starts every non-BullMQ key with the run prefix", () => {
-    for (const key of [...names.filter((name) => name !== keys.bull), ...ofRobot]) {
+    for (const key of [...names.filter((name) => name !== keys.bull), ...robotKeys]) {
       expect(key.startsWith("hearsay:demo:")).toBe(true);
     }
     expect(keys.bull).toBe("{hearsay:demo}");
   });
 
   it("generates distinct keys", () => {
-    const all = [...names, ...ofRobot, keys.inbox(robotId("r2")), keys.lease(robotId("r2"))];
+    const all = [...names, ...robotKeys, keys.inbox(robotId("r2")), keys.lease(robotId("r2"))];
     expect(new Set(all).size).toBe(all.length);
   });
 
   it("gives all keys of a robot the same cluster hash tag", () => {
-    for (const key of ofRobot) expect(/\{(.*?)\}/.exec(key)?.[1]).toBe("r1");
+    for (const key of robotKeys) expect(/\{(.*?)\}/.exec(key)?.[1]).toBe("r1");
   });
 
-  it("separates runs whose names share a prefix", () => {
+  it("keeps the keys of two runs separate when their names share a prefix", () => {
     const other = runKeys("demo2" as RunName);
     expect(other.inbox(robot).startsWith(keys.prefix)).toBe(false);
   });

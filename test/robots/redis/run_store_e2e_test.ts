@@ -56,7 +56,7 @@ test("exactly one of several concurrent create() calls succeeds", async () => {
   expect(state).toBe("dealing");
 });
 
-test("describe() returns undefined before creation and the run afterward", async () => {
+test("describe() returns undefined until the run is created, and then returns its description", async () => {
   const store = await freshStore();
   expect(await store.describe()).toBeUndefined();
   await store.create(RUN_CONFIG);
@@ -83,7 +83,7 @@ test("a store reports its run as stopped once a later run reuses the name", asyn
   expect((await later.poll()).state).toBe("running");
 });
 
-test("round-trips binary shares unchanged", async () => {
+test("stores and loads binary shares of the secret unchanged", async () => {
   const store = await freshStore();
   const bytes = Uint8Array.from({ length: 256 }, (_, i) => i);
   await store.storeShares(new Map([[R1, bytes]]));
@@ -164,7 +164,7 @@ test("concurrent nextGeneration() calls return distinct consecutive numbers", as
   expect(await store.nextGeneration(R2, 0)).toBe(1);
 });
 
-test("nextGeneration() exceeds the caller's last generation after data loss", async () => {
+test("nextGeneration() returns a number above the caller's last known generation after data loss", async () => {
   const store = await freshStore();
   for (let i = 0; i < 5; i++) await store.nextGeneration(R1, 0);
   await loseData(store);

@@ -9,7 +9,7 @@ import { openStore, r1, r2 } from "../../cli/fixture.ts";
 import { freshRun } from "../../support/redis.ts";
 import { RUN_CONFIG } from "../../support/run_config.ts";
 
-test("stores the winner's generation as `boot`", async () => {
+test("stores the winner's generation number in the `boot` field", async () => {
   const { redis, keys } = await openStore(freshRun());
   const claim = { claimant: r1, generation: 3, digest: "ab" };
   await claimWinner(redis, keys, claim);
@@ -17,7 +17,7 @@ test("stores the winner's generation as `boot`", async () => {
   expect(await readWinner(redis, keys)).toEqual(claim);
 });
 
-test("stores a roster entry's generation as `boot`", async () => {
+test("stores a registered robot's generation number in the `boot` field", async () => {
   const store = await openStore(freshRun());
   const entry = { host: "box", pid: 7, generation: 3, state: "running" } as const;
   await store.setRoster(r1, entry);

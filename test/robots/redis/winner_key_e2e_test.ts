@@ -1,5 +1,5 @@
 /**
- * Tests that exactly one claim wins despite concurrency, retries and restarts.
+ * Tests that exactly one robot claims the winner key despite concurrency, retries and restarts.
  *
  * @module
  */
@@ -24,7 +24,7 @@ function claimOf(name: string, generation = 1): Claim {
   return { claimant: robotId(name), generation, digest: "ab".repeat(32) };
 }
 
-test("exactly one of 50 concurrent claims over 10 connections wins", async () => {
+test("exactly one of 50 robots wins when they claim the winner key concurrently over 10 connections", async () => {
   const keys = runKeys(freshRun());
   const clients = await Promise.all(Array.from({ length: 10 }, open));
   const claims = Array.from({ length: 50 }, (_, i) => claimOf(`r${i}`));
@@ -36,14 +36,14 @@ test("exactly one of 50 concurrent claims over 10 connections wins", async () =>
   expect(await readWinner(clients[0]!, keys)).toEqual(claims[outcomes.indexOf("won")]);
 });
 
-test("a winning claim retried by the same generation still wins", async () => {
+test("the winner still wins when the same process retries its request", async () => {
   const keys = runKeys(freshRun());
   const redis = await open();
   expect(await claimWinner(redis, keys, claimOf("r1"))).toBe("won");
   expect(await claimWinner(redis, keys, claimOf("r1"))).toBe("won");
 });
 
-test("a restarted winner resumes its claim without overwriting it", async () => {
+test("a restarted winner recognizes that it holds the winner key and does not overwrite it", async () => {
   const keys = runKeys(freshRun());
   const redis = await open();
   await claimWinner(redis, keys, claimOf("r1", 1));
@@ -51,7 +51,7 @@ test("a restarted winner resumes its claim without overwriting it", async () => 
   expect(await readWinner(redis, keys)).toEqual(claimOf("r1", 1));
 });
 
-test("a second claimant loses, even after retrying or restarting", async () => {
+test("the second robot to claim the winner key loses, even after retrying or restarting", async () => {
   const keys = runKeys(freshRun());
   const redis = await open();
   await claimWinner(redis, keys, claimOf("r1"));
@@ -60,7 +60,7 @@ test("a second claimant loses, even after retrying or restarting", async () => {
   }
 });
 
-test("readWinner() returns undefined before the first claim", async () => {
+test("readWinner() returns undefined until a robot has won", async () => {
   expect(await readWinner(await open(), runKeys(freshRun()))).toBeUndefined();
 });
 
@@ -76,7 +76,7 @@ test.each(["junk", "null", "7", "{}", '{"claimant":"r 1","boot":1,"digest":""}']
   },
 );
 
-test("a claim fails fast on a closed connection and can be retried on a new one", async () => {
+test("claimWinner() fails fast on a closed connection and can be retried on a new one", async () => {
   const keys = runKeys(freshRun());
   const redis = await open();
   const claiming = claimWinner(redis, keys, claimOf("r1"));

@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 
 import { checksumOf } from "../../../robots/runtime/checksum.ts";
 
-/** Well above the size at which the native routine takes over. */
+/** Largest input to test, well above the size at which Node's native CRC-32 is used. */
 const BYTES_MAX = 600;
 
 test("returns the standard CRC-32 check value", () => {

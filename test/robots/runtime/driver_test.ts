@@ -178,7 +178,7 @@ for (const exchange of ["push-pull", "push", "pull"] as const) {
   });
 }
 
-test("does not call done before the quiet period ends", async () => {
+test("does not call the done callback before the quiet period ends", async () => {
   const world = new World();
   const a = await startRobot(world, "a", { words: Array(WORDS).keys() });
   world.nowMs = QUIET_MS - 1;
@@ -209,7 +209,7 @@ test("reports equal totals of sent and received messages and updates", async () 
   expect(total(events, "lost").count).toBe(0);
 });
 
-test("includes progress in merged events", async () => {
+test("includes the number of known words in 'merged' events", async () => {
   const world = new World();
   const a = await startRobot(world, "a", { words: [0] });
   await world.network.transport(robotId("r9")).send(a.id, forged(updateOf([1, 2])));
@@ -274,7 +274,7 @@ test("stops permanently after an invariant violation", async () => {
   expect(a.done).toBe(0);
 });
 
-test("reports inbox-full as rejected and other losses as lost, with count and reason", async () => {
+test("reports messages dropped by a full inbox as 'rejected' and other drops as 'lost', with a count and reason", async () => {
   const world = new World();
   const { transport, handlers } = spy();
   const a = await startRobot(world, "a", { transport });
@@ -313,7 +313,7 @@ test("encodes a separate buffer for each peer in a tick", async () => {
   ]);
 });
 
-test("calls failed when the transport rejects a send", async () => {
+test("calls the 'failed' callback when the transport rejects a send", async () => {
   const world = new World();
   const broken = new Error("permanent failure");
   const { transport } = spy(() => Promise.reject(broken));

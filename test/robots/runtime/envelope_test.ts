@@ -167,10 +167,10 @@ test("reports an invalid sender, summary, update or envelope", () => {
   for (const from of ["", "-b", "r 1", "x".repeat(65), "r1\n", "__proto__ "]) {
     expect(problemOf(envelopeWith({ from })), `sender ${from}`).toBe("no valid sender");
   }
-  const nonsense = Buffer.from("nonsense");
-  expect(problemOf(envelopeWith({ summary: nonsense }))).toBe("the summary does not decode");
+  const invalidBytes = Buffer.from("nonsense");
+  expect(problemOf(envelopeWith({ summary: invalidBytes }))).toBe("the summary does not decode");
   expect(problemOf(envelopeWith({ summary: Buffer.alloc(0) }))).toBe("the summary does not decode");
-  expect(problemOf(envelopeWith({ update: nonsense }))).toBe("the update does not decode");
+  expect(problemOf(envelopeWith({ update: invalidBytes }))).toBe("the update does not decode");
   expect(problemOf(Buffer.from([0xff, 0xff]))).toBe("not a protobuf envelope");
   const other = secretCodec(WORDS + 1).encodeSummary(new Bitset(WORDS + 1));
   expect(problemOf(envelopeWith({ summary: other }))).toBe("the summary does not decode");

@@ -86,7 +86,7 @@ test("records the time, peer and update flag of each sampled message", () => {
   ]);
 });
 
-test("keeps standalone events separate without interrupting aggregation", () => {
+test("keeps events marked 'alone' separate and continues to aggregate the others", () => {
   const events = buffer();
   events.add("merged", 1, { peer: R2, fields: { known: 1, total: 3 } });
   events.add("merged", 2, { alone: true, fields: { known: 2, total: 3 } });

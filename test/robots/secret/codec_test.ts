@@ -85,7 +85,7 @@ test("encodes a summary in one bit per word plus at most 20 bytes", () => {
   expect(secretCodec(512 * 1024).encodeSummary(new Bitset(512 * 1024)).length).toBeLessThan(20);
 });
 
-test("rejects a summary with a different word count", () => {
+test("rejects a summary whose word count differs from the secret's", () => {
   fc.assert(
     fc.property(indexes, fc.integer({ min: 0, max: 2 ** 32 - 1 }), (list, wordCount) => {
       fc.pre(wordCount !== WORDS);
@@ -102,7 +102,7 @@ function known(bytes: readonly number[]): Bitset | undefined {
   );
 }
 
-test("rejects a summary with bits beyond the word count", () => {
+test("rejects a summary that has bits set beyond the last word", () => {
   const twelve = Array<number>(12).fill(0xff);
   expect(known([...twelve, 0x0f])?.count).toBe(100);
   expect(known([...twelve, 0x1f])).toBeUndefined();

@@ -129,7 +129,7 @@ test("assignWords matches distributeShares and scales to 2^31 robots", () => {
   expect(new Set(assigned.map(([robot]) => robot)).size).toBe(4);
 });
 
-test("distributes second copies uniformly among the other robots", () => {
+test("assigns a word's second copy uniformly among the robots that do not hold the first", () => {
   const ROBOTS = 5;
   const TRIALS = 2000;
   const random = seededRandom("alike");

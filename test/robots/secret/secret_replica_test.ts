@@ -57,8 +57,8 @@ test("reaches the same state regardless of update order and duplication", () => 
       maxLength: list.length === 0 ? 0 : 8,
     });
     const order = repeats.chain((again) => {
-      const played = [...all, ...again];
-      return fc.shuffledSubarray(played, { minLength: played.length });
+      const deliveries = [...all, ...again];
+      return fc.shuffledSubarray(deliveries, { minLength: deliveries.length });
     });
     return fc.record({ list: fc.constant(list), one: order, other: order });
   });
@@ -123,7 +123,7 @@ test("reports a repeated update as known and leaves the state unchanged", () => 
   );
 });
 
-test("throws with evidence and changes nothing on a conflict at any position in an update", () => {
+test("throws an error with the conflict's details and leaves the state unchanged if any word in an update conflicts", () => {
   const conflicts = fc
     .tuple(
       fc.uniqueArray(fc.nat(WORDS - 1), { minLength: 1 }),
@@ -270,11 +270,11 @@ test("lacks() agrees with missing(), and a two-way exchange makes replicas equal
   fc.assert(
     fc.property(indexes, indexes, (left, right) => {
       const [a, b] = [replicaOf(left), replicaOf(right)];
-      const lacking = left.filter((index) => !right.includes(index)).sort((x, y) => x - y);
+      const missingIndexes = left.filter((index) => !right.includes(index)).sort((x, y) => x - y);
       const missing = a.missing(b.summarize());
-      expect((missing ?? []).map(({ index }) => index)).toEqual(lacking);
+      expect((missing ?? []).map(({ index }) => index)).toEqual(missingIndexes);
       expect(b.lacks(a.summarize())).toBe(missing !== undefined);
-      expect(missing === undefined).toBe(lacking.length === 0);
+      expect(missing === undefined).toBe(missingIndexes.length === 0);
       if (missing !== undefined) b.merge(missing, SOURCE);
       const back = b.missing(a.summarize());
       if (back !== undefined) a.merge(back, SOURCE);

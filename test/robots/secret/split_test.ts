@@ -10,7 +10,8 @@ import { splitChunks, splitWords, WORD_BYTES_MAX } from "../../../robots/secret/
 const SPACES = [0x20, 0x09, 0x0a, 0x0b, 0x0c, 0x0d];
 
 /**
- * Arbitrary secrets, often with whitespace and sometimes with runs longer than `WORD_BYTES_MAX`.
+ * Generates random secrets. Many contain whitespace, and some contain words longer than
+ * `WORD_BYTES_MAX`.
  */
 const secrets = fc.oneof(
   fc.uint8Array({ maxLength: 300 }),
@@ -88,7 +89,7 @@ test("keeps trailing whitespace with each word", () => {
   expect(texts(splitWords(Buffer.from("  x y ")))).toEqual(["  ", "x ", "y "]);
 });
 
-test("splits text without whitespace every WORD_BYTES_MAX bytes", () => {
+test("splits every WORD_BYTES_MAX bytes when the text has no whitespace", () => {
   const secret = Buffer.alloc(2 * WORD_BYTES_MAX + 1, "x");
   const lengths = splitWords(secret).map((word) => word.length);
   expect(lengths).toEqual([WORD_BYTES_MAX, WORD_BYTES_MAX, 1]);

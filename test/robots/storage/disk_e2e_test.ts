@@ -28,7 +28,7 @@ describe.each([
   ["memory", inMemory],
   ["files", inFiles],
 ])("Disk backed by %s", (_, createStorage) => {
-  it("returns no records for an unused name", () => {
+  it("returns no records for a file that was never written", () => {
     const disk = createStorage()();
     expect([[...disk.records("a")], [...disk.texts("a")]]).toEqual([[], []]);
   });
@@ -59,7 +59,7 @@ describe.each([
   });
 
   it.each(["", "..", "a/b", "A", ".a", "a.new", "a\n", "a".repeat(65)])(
-    "rejects the name %j",
+    "rejects the invalid file name %j",
     (name) => {
       const disk = createStorage()();
       const message = "file name must be 1 to 64 characters from a-z, 0-9, _ and -";
@@ -106,7 +106,7 @@ describe("node.disk", () => {
     }
   });
 
-  it("uses the HEARSAY_DISK directory in a stdio node", async () => {
+  it("stores data in the HEARSAY_DISK directory when the node runs over stdio", async () => {
     const directory = join(tempDirectory(), "disk");
     vi.stubEnv(DISK_VARIABLE, directory);
     for (let generation = 1; generation <= 2; generation++) {
@@ -134,7 +134,7 @@ describe("node.disk", () => {
     expect(lines.filter((line) => line.startsWith("    at "))).toEqual([]);
   });
 
-  it("survives simulated kills and is separate for each node and run", async () => {
+  it("keeps data across simulated crashes, separately for each node and run", async () => {
     const plan = {
       ...DEFAULT_PLAN,
       workload: "echo" as const,

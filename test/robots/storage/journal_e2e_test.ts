@@ -1,6 +1,6 @@
 /**
- * Tests journal recovery: flushed records survive in order, unflushed records survive only as a
- * prefix, and corruption is detected.
+ * Tests journal recovery: flushed records survive in order, a crash loses only an unflushed tail,
+ * and corruption is detected.
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
@@ -53,7 +53,7 @@ describe.each(Object.entries(JOURNALS))("Journal (%s)", (_kind, open) => {
     expect(await recover(open, directory)).toEqual(texts);
   });
 
-  it("replaces records with a snapshot and keeps concurrent appends after it", async () => {
+  it("replaces the records with a snapshot and keeps those appended while it was being written", async () => {
     const directory = tempDirectory();
     const journal = await open(directory);
     add(journal, "1", "2");
@@ -143,7 +143,7 @@ describe.each(Object.entries(FILE_JOURNALS))("journal file recovery (%s)", (kind
   });
 
   it.each(["close", "snapshot", "reopen"])(
-    "loses no record silently if a bit flips after %s",
+    "never silently loses a record if a bit flips after %s",
     async (step) => {
       const source = tempDirectory();
       let journal = await open(source);

@@ -11,7 +11,7 @@ import { afterEach, describe, expect, it, vi } from "vitest";
 import { type Journal, openJournal } from "../../../robots/storage/journal.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 
-/** Performs one disk operation, or the given fraction of it for writes. */
+/** Performs one disk operation. A write stores only the given fraction of its bytes. */
 type DiskOperation = (fraction: number) => Promise<unknown>;
 
 /** Intercepts every disk operation made in its async context. */
@@ -98,7 +98,7 @@ async function runWorkload(directory: string, flushed: (last: number) => void): 
 }
 
 /**
- * Runs the workload until the disk halts, halfway through the operation after the first `steps`.
+ * Runs the workload on a disk that completes `steps` operations and halts halfway through the next.
  */
 async function runUntilHalt(
   steps: number,

@@ -74,7 +74,7 @@ test("an interrupted write leaves only a temporary file, and a retry completes i
   expect(await readFile(path, "utf8")).toBe("secret!");
 });
 
-test("removes only the stale temporary files of the same writer and path", async () => {
+test("removes stale temporary files only if they belong to the same writer and target path", async () => {
   const directory = tempDirectory();
   const unrelated = [
     ".secret.txt.r2.17.tmp",

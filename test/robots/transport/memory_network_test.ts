@@ -16,7 +16,7 @@ let network: MemoryNetwork;
 let a: Transport;
 let lost: number;
 
-/** Runs the currently scheduled deliveries, but not any that they schedule. */
+/** Runs the deliveries scheduled so far. Any that they schedule in turn wait for the next call. */
 function turn(): void {
   for (const deliver of turns.splice(0)) deliver();
 }
@@ -38,7 +38,7 @@ beforeEach(() => {
   a = open(A);
 });
 
-test("delivers all queued messages in one later turn, never inside send()", () => {
+test("delivers all queued messages together and asynchronously, never inside send()", () => {
   const received: number[] = [];
   open(B, (bytes) => received.push(bytes[0]!));
   void a.send(B, Uint8Array.of(1));
@@ -65,7 +65,7 @@ test("yields between deliveries when two robots keep replying to each other", ()
   expect(replies).toBe(5);
 });
 
-test("delivers a message to self in the next turn", () => {
+test("delivers a message that a robot sends to itself asynchronously", () => {
   let received = 0;
   const b = open(B, () => {
     received += 1;
@@ -104,7 +104,7 @@ test("copies a pooled Buffer on send", () => {
   expect([...received[0]!]).toEqual([1, 2]);
 });
 
-test("keeps the remaining messages for the next transport if closed during delivery", () => {
+test("keeps undelivered messages for the robot's next transport if the current one closes during delivery", () => {
   const first: number[] = [];
   const b = open(B, (bytes) => {
     first.push(bytes[0]!);

@@ -1,5 +1,6 @@
 /**
- * Mutants of quiescence detection, the Lamport clock, peer sampling, randomness and the roster.
+ * Mutants of quiescence detection, the Lamport clock, peer sampling, random number generation and
+ * the peer list.
  *
  * @module
  */

@@ -15,7 +15,7 @@ export interface Mutant {
   readonly replace: string;
   /** One-line description of the bug. */
   readonly description: string;
-  /** Encode every message. Needed for serialization bugs. */
+  /** Whether to serialize every message, which is needed to expose serialization bugs. */
   readonly wire?: boolean;
   /** Extra simulator behavior needed to trigger the bug. */
   readonly setup?: SetupName;
@@ -54,8 +54,8 @@ export const SETUPS = {
     },
   ],
   /**
-   * Slows the file write, so that another robot can claim during it if the store loses the winner
-   * key.
+   * Slows down writing the output file, so that another robot has time to claim the winner key if
+   * the store loses it during the write.
    */
   slowDisk: [
     {
@@ -75,7 +75,10 @@ export function inFile(
   return mutants.map((mutant) => ({ file, ...common, ...mutant }));
 }
 
-/** Returns all edits for a mutant, including those of its setup. */
+/**
+ * Returns the edit that injects a mutant's bug, preceded by any simulator edits needed to trigger
+ * the bug.
+ */
 export function editsOf({ file, find, replace, setup }: Mutant): readonly Edit[] {
   return [...(setup === undefined ? [] : SETUPS[setup]), { file, find, replace }];
 }

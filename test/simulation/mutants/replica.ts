@@ -1,5 +1,6 @@
 /**
- * Mutants of the secret replica, its word storage and its set difference.
+ * Mutants of `SecretReplica`, its word storage and the code that finds which words a peer is
+ * missing.
  *
  * @module
  */

@@ -1,6 +1,6 @@
 /**
- * Mutants of share distribution, the winner protocol, the restart policy, and the simulated
- * network, store and supervisor.
+ * Mutants of the initial word assignment, the winner election, the restart policy, and the
+ * simulated network, store and supervisor.
  *
  * @module
  */

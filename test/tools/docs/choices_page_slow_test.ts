@@ -13,15 +13,15 @@ import {
 
 const PAGE = readFileSync(join(import.meta.dirname, "../../../docs/glomers.md"), "utf8");
 
-/** A subset that is quick to measure. `npm run choices` regenerates all rows. */
+/** Configurations that are quick to measure. `npm run choices` regenerates the whole table. */
 const QUICK = ["hub, 440 ms, --slack-ms 25", "hub, 1700 ms, --slack-ms 20"];
 
-it.each(QUICK)("the documented row for %s matches a new measurement", async (label) => {
+it.each(QUICK)("the documented results for %s match a new measurement", async (label) => {
   const choice = BROADCAST_CONFIGS.find((each) => each.label === label);
   expect(PAGE).toContain(`\n| ${broadcastCells(await broadcastLine(choice!)).join(" | ")} |\n`);
 });
 
-it("the documented row for --ack all matches a new measurement", async () => {
+it("the documented results for --ack all match a new measurement", async () => {
   const choice = LOG_CONFIGS.find(({ args, periodMs }) => args.includes("all") && periodMs === 20);
   expect(PAGE).toContain(`\n| ${(await logLine(choice!)).join(" | ")} |\n`);
 });

@@ -42,7 +42,7 @@ describe("measureStrategies", () => {
     }
   });
 
-  test("riblt stays near the lower bound and delta adds under 10% overhead", () => {
+  test("overhead is near the lower bound for the riblt strategy and under 10% for the delta strategy", () => {
     const riblt = resultOf("riblt", 100);
     expect(riblt.discoveryBytes).toBeLessThan(2.5 * 100 * LOWER_BOUND_BYTES_PER_DIFFERENCE);
     expect(riblt.discoveryTrips).toBe(1);
@@ -60,7 +60,7 @@ describe("reconciliation page", () => {
     expect(changed.split("<!-- end")[1]).toBe(PAGE.split("<!-- end")[1]);
   });
 
-  test("has a row for each measurement of the full plan", () => {
+  test("has a table row for every case that the full benchmark measures", () => {
     for (const entries of FULL_PLAN.sizes) {
       const part = PAGE.split(`### ${entries.toLocaleString("en")} entries`)[1]!.split("###")[0]!;
       for (const differences of FULL_PLAN.differences(entries)) {

@@ -121,7 +121,7 @@ describe("theory page", () => {
   });
 });
 
-test("docs/theory.md meets the target ratio and links every chart", () => {
+test("docs/theory.md reports results within the allowed margin of the predictions and links every chart", () => {
   const page = readFileSync(join(ROOT, "docs/theory.md"), "utf8");
   const ratios = /ratio .*: ([\d.]+) synchronous, ([\d.]+) asynchronous/.exec(page);
   expect(Number(ratios?.[1])).toBeLessThanOrEqual(RATIO_MAX);

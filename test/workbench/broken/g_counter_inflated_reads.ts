@@ -1,6 +1,6 @@
 /**
- * Inflates reads until additions stop. Expected anomaly: `impossible-read`. Maelstrom misses this
- * bug because it checks only final reads.
+ * Returns counter values that are too high until clients stop adding. Expected anomaly:
+ * `impossible-read`. Maelstrom misses this bug because it checks only final reads.
  *
  * @module
  */

@@ -1,6 +1,6 @@
 /**
- * Acknowledges commits but never lists them. Expected anomaly: `committed-backwards`. Maelstrom
- * does not check commits.
+ * Acknowledges offset commits but omits them from `list_committed_offsets`. Expected anomaly:
+ * `committed-backwards`. Maelstrom does not check commits.
  *
  * @module
  */

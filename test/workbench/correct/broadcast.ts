@@ -6,7 +6,10 @@
  */
 import type { Node } from "../../../robots/node/node.ts";
 
-/** Longer than the round-trip time in most tests, to avoid needless retransmits. */
+/**
+ * Retransmission interval. It exceeds the round-trip time in most tests, which avoids needless
+ * retransmissions.
+ */
 const RETRY_MS = 500;
 
 export default (node: Node): void => {
@@ -29,7 +32,7 @@ export default (node: Node): void => {
   };
 
   node.on<{ topology: Record<string, string[]> }>("topology", ({ body }) => {
-    // Every client sends the topology, so preserve existing retransmit queues.
+    // The topology arrives once from each client, so keep any existing retransmission queues.
     for (const neighbor of body.topology[node.id] ?? node.peers)
       if (!unacked.has(neighbor)) unacked.set(neighbor, new Set(known));
     return { type: "topology_ok" };

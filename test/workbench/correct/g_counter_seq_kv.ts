@@ -20,7 +20,7 @@ export default (node: Node): void => {
   };
   node.on<{ delta: number }>("add", async ({ body: { delta } }) => {
     let sum = await read();
-    // A cas fails only when another one succeeds, so the system always makes progress.
+    // A compare-and-set fails only when another one succeeds, so the system always makes progress.
     while (!(await store.compareAndSet(KEY, sum, sum + delta, { create: true })))
       sum = await read();
     return { type: "add_ok" };

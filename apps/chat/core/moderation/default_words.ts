@@ -5,7 +5,7 @@
  * @module
  */
 
-/** See words.ts for the format. */
+/** Built-in moderation rules. See words.ts for the format. */
 export const DEFAULT_WORDS = `
 censor dumbass*
 censor fatass*

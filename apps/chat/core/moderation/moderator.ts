@@ -33,8 +33,8 @@ const SLURS = ["africoon", "arabush", "chingchong", "nigger"];
 const UNMISTAKABLE = /^(f+u+c+k+|b+i+t+c+h+|c+u+n+t+|n+i+g+e+r+|n+i+g+a+)$/;
 
 /**
- * English affixes allowed around a match. With any other letters, it is part of an unrelated word
- * such as the Swedish "avslut".
+ * English prefixes and suffixes that may surround a profane word. A match surrounded by any other
+ * letters is part of an unrelated word, such as the Swedish "avslut".
  */
 const BEFORE = /(?:^|[^\p{L}\p{N}])(ape|bat|bull|chicken|dip|horse)?$/u;
 const AFTER =

@@ -16,7 +16,7 @@ export interface Word {
   readonly text: string;
 }
 
-/** Line limit that keeps moderation fast. */
+/** Maximum number of lines in a word list. The limit keeps moderation fast. */
 const LINES_MAX = 10_000;
 
 /**

@@ -1,5 +1,6 @@
 /**
- * The robots of the secret simulation and their shares. Uses the production engine and replica.
+ * The robots of the built-in `secret` system and the words that each one starts with (its share).
+ * Uses the production engine and replica.
  *
  * @module
  */
@@ -33,7 +34,9 @@ export class SecretPopulation implements Population<SecretSummary, SecretUpdate,
   readonly words: readonly Uint8Array[];
   readonly generations: Int32Array;
   readonly #states: RobotStates;
-  /** Each robot's share; `undefined` if empty or lost. */
+  /**
+   * The words that each robot starts with, or `undefined` if it has none or a fault deleted them.
+   */
   readonly #shares: (SecretUpdate | undefined)[];
   readonly #startedUs: Float64Array;
 
@@ -85,7 +88,7 @@ export class SecretPopulation implements Population<SecretSummary, SecretUpdate,
     return (nowUs - this.#startedUs[index]!) / 1000;
   }
 
-  /** Starts the next generation of a robot and loads its share. */
+  /** Starts or restarts a robot and loads its share of the secret. */
   begin(index: number, nowUs: number, clockMs: number): void {
     const generation = (this.generations[index]! += 1);
     this.#startedUs[index] = nowUs;
@@ -100,13 +103,16 @@ export class SecretPopulation implements Population<SecretSummary, SecretUpdate,
     this.#states.end(index);
   }
 
-  /** Returns whether every word in a robot's share also exists in another share. */
+  /**
+   * Returns whether a robot's share of the secret can safely be deleted, which requires each of its
+   * words to be in another robot's share too.
+   */
   mayForget(index: number): boolean {
     const others = this.#shares.filter((_, other) => other !== index);
     return this.share(index).every((word) => others.some((share) => share?.includes(word)));
   }
 
-  /** Permanently deletes a robot's share. */
+  /** Permanently deletes a robot's share of the secret. */
   forget(index: number): void {
     this.#shares[index] = undefined;
   }

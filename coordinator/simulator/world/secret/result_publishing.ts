@@ -18,8 +18,8 @@ import type { TimingWheel } from "../timing_wheel.ts";
 import type { SimulationObserver } from "../observer.ts";
 import type { WorldFaults } from "../world_faults.ts";
 
-/** One-way latency to the store. */
-const HOP_US = 500;
+/** One-way network latency between a robot and the simulated store. */
+const STORE_LATENCY_US = 500;
 const WRITE_US = 5_000;
 
 /** Retry delay, as in robots/process/publish_result.ts. */
@@ -28,10 +28,16 @@ const RETRY_US = 200_000;
 /** Time for a robot to detect data loss in the store, as in robots/process/robot_instance.ts. */
 const HEARTBEAT_US = 250_000;
 
-/** Attempt numbers reserved per generation, so that they stay unique across restarts. */
+/**
+ * Size of the range of attempt numbers reserved for each start of a robot, which keeps the numbers
+ * unique across restarts.
+ */
 const ATTEMPTS_PER_GENERATION = 1 << 20;
 
-/** Publishing state of one generation of a robot. */
+/**
+ * A robot's progress in claiming the winner key and writing the output file. Discarded when the
+ * robot crashes.
+ */
 interface Attempt {
   readonly generation: number;
   readonly steps: PublishingSteps;
@@ -39,7 +45,7 @@ interface Attempt {
   readonly bytes: Uint8Array;
   tries: number;
   claimPending: boolean;
-  /** Faults injected into the current claim. */
+  /** Faults injected into the current request for the winner key. */
   claimFaults: ClaimFaults;
   /** The reply in flight; `undefined` if it was dropped or the store was unavailable. */
   reply: ClaimOutcome | undefined;
@@ -157,7 +163,7 @@ export class ResultPublishing {
     }
   }
 
-  /** Repeats the claim, after any pending request has completed. */
+  /** Claims the winner key again, after any pending request has completed. */
   #reassert(robot: number, attempt: Attempt, nowUs: number): void {
     if (!attempt.steps.holds) return;
     if (!attempt.claimPending) this.#sendClaim(robot, attempt, nowUs);
@@ -173,10 +179,13 @@ export class ResultPublishing {
     attempt.claimFaults = faults.healed
       ? CLAIM_UNAFFECTED
       : faults.store.claim(robot, number, nowUs / 1000);
-    wheel.schedule(nowUs + HOP_US, EVENT.claim, robot, generation);
+    wheel.schedule(nowUs + STORE_LATENCY_US, EVENT.claim, robot, generation);
   }
 
-  /** Applies a claim at the store: SET NX, then a read of the key if it already exists. */
+  /**
+   * Processes a request for the winner key as Redis would: runs SET NX, then reads the key if it
+   * already exists.
+   */
   #claim(robot: number, attempt: Attempt, nowUs: number): void {
     const { wheel, faults, crash } = this.#options;
     attempt.reply = undefined;
@@ -194,7 +203,7 @@ export class ResultPublishing {
       if (attempt.claimFaults.replyLost) attempt.reply = undefined;
     }
     const delayUs = Math.round(attempt.claimFaults.delayMs * 1000);
-    wheel.schedule(nowUs + HOP_US + delayUs, EVENT.claimReply, robot, attempt.generation);
+    wheel.schedule(nowUs + STORE_LATENCY_US + delayUs, EVENT.claimReply, robot, attempt.generation);
   }
 
   #receiveReply(robot: number, attempt: Attempt, nowUs: number): void {
@@ -220,7 +229,8 @@ export class ResultPublishing {
       wheel.schedule(nowUs + RETRY_US, EVENT.publish, robot, attempt.generation);
       return;
     }
-    // Recheck the claim before committing, as the real robot does before renaming the file.
+    // Check that the robot still holds the winner key, as a real robot does before renaming the
+    // output file into place.
     if (attempt.steps.holds) observer.wrote(robot, attempt.bytes);
     attempt.steps.wrote();
     this.#next(robot, nowUs);

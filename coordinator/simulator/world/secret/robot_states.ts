@@ -1,12 +1,12 @@
 /**
- * Two storage layouts for simulated robots: one object per robot or, for very large clusters, typed
- * arrays from which the active robot is loaded into a shared object. Both use the same engine and
- * replica.
+ * Two ways to store simulated robots. The first uses one object per robot. The second, for very
+ * large clusters, keeps all state in typed arrays and loads the active robot into one shared
+ * object. Both use the same engine and replica code.
  *
  * @module
  */
 import type { RobotId } from "../../../../robots/engine/ids.ts";
-import { Robot, SUSPENDED_NUMBERS } from "../../../../robots/engine/robot.ts";
+import { Robot, SUSPENDED_STATE_LENGTH } from "../../../../robots/engine/robot.ts";
 import type { Roster } from "../../../../robots/engine/roster.ts";
 import {
   SecretReplica,
@@ -29,7 +29,7 @@ export interface RobotStates {
    * robot is requested.
    */
   replica(index: number): SecretReplica;
-  /** Starts a generation with empty state. */
+  /** Starts or restarts a robot with empty state. */
   begin(index: number, generation: number, clockMs: number): void;
   end(index: number): void;
   /**
@@ -126,7 +126,7 @@ export class SharedState implements RobotStates {
     this.#robot = makeRobot(config, this.#replica, roster.at(0), 0, 0);
     this.#width = Math.ceil(scenario.words / 32);
     this.#alive = new Uint8Array(scenario.robots);
-    this.#engineStates = new Float64Array(scenario.robots * SUSPENDED_NUMBERS);
+    this.#engineStates = new Float64Array(scenario.robots * SUSPENDED_STATE_LENGTH);
     this.#known = new Int32Array(scenario.robots * this.#width);
   }
 
@@ -144,7 +144,7 @@ export class SharedState implements RobotStates {
   begin(index: number, generation: number, clockMs: number): void {
     this.#unload();
     const fresh = makeRobot(this.#config, this.#replica, this.#robot.id, generation, clockMs);
-    fresh.suspend(this.#engineStates, index * SUSPENDED_NUMBERS);
+    fresh.suspend(this.#engineStates, index * SUSPENDED_STATE_LENGTH);
     this.#known.fill(0, index * this.#width, (index + 1) * this.#width);
     this.#alive[index] = 1;
   }
@@ -155,7 +155,7 @@ export class SharedState implements RobotStates {
   }
 
   prefetchEngine(index: number): number {
-    return this.#engineStates[index * SUSPENDED_NUMBERS]!;
+    return this.#engineStates[index * SUSPENDED_STATE_LENGTH]!;
   }
 
   prefetchReplica(index: number): number {
@@ -164,14 +164,14 @@ export class SharedState implements RobotStates {
 
   #load(index: number): void {
     this.#unload();
-    this.#robot.resume(index, this.#engineStates, index * SUSPENDED_NUMBERS);
+    this.#robot.resume(index, this.#engineStates, index * SUSPENDED_STATE_LENGTH);
     this.#replica.resume(this.#roster.at(index), this.#known, index * this.#width);
     this.#loaded = index;
   }
 
   #unload(): void {
     if (this.#loaded < 0) return;
-    this.#robot.suspend(this.#engineStates, this.#loaded * SUSPENDED_NUMBERS);
+    this.#robot.suspend(this.#engineStates, this.#loaded * SUSPENDED_STATE_LENGTH);
     this.#replica.suspend(this.#known, this.#loaded * this.#width);
     this.#loaded = -1;
   }

@@ -49,7 +49,9 @@ class SyncedReplica extends StateReplica<GSet> {
 type SyncedRobot = Robot<undefined, Uint8Array>;
 
 export class SyncedPopulation implements Population<undefined, Uint8Array, RobotView> {
-  /** The underlying population, which holds IDs, shares and known words. */
+  /**
+   * The wrapped `SecretPopulation`, which stores each robot's ID, initial words and known words.
+   */
   readonly secret: SecretPopulation;
   readonly #scenario: Scenario;
   readonly #strategy: StrategyName;

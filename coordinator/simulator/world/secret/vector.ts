@@ -12,7 +12,10 @@ import { cellBytes } from "./vector_cells.ts";
 import { LOSS_FIELDS, type LossOf } from "./vector_loss.ts";
 import { VectorWorld } from "./vector_world.ts";
 
-/** Maximum number of words. All must fit in one update, whose size the engine limits. */
+/**
+ * Maximum number of words. The model assumes that the whole secret fits within the engine's size
+ * limit for one update.
+ */
 export const VECTOR_WORDS_MAX = 2048;
 
 /** Maximum number of robots; keeps indexes within 32 bits. Memory runs out well before this. */
@@ -24,7 +27,10 @@ const ROUNDS_MAX = 10_000;
 /** Fraction of free memory that the model may use. */
 const MEMORY_FRACTION = 0.9;
 
-/** Per-robot overhead for the key and levels. Message loss adds `LOSS_BYTES`. */
+/**
+ * Bytes per robot for its ID hash and progress markers. Simulating message loss adds `LOSS_BYTES`
+ * per robot.
+ */
 const ROBOT_BYTES = 6;
 const LOSS_BYTES = 12;
 
@@ -39,16 +45,20 @@ export interface VectorOptions {
   readonly exchange?: Exchange;
   /** Probability of dropping a message, in [0, 1). @default 0 */
   readonly loss?: number;
-  /** Which messages can be dropped. @default "messages" */
+  /**
+   * Whether `loss` applies to all messages or only to those that contain words.
+   *
+   * @default "messages"
+   */
   readonly lossOf?: LossOf;
-  /** Seed for shares, peer selection and message loss. */
+  /** Seed for the initial word assignment, peer selection and message loss. */
   readonly seed: string;
   /** Maximum number of rounds to simulate. @default 10000 */
   readonly roundsMax?: number;
 }
 
 export interface VectorOutcome {
-  /** Rounds to convergence; `undefined` if the round limit was reached first. */
+  /** Number of rounds needed to converge, or `undefined` if the round limit was reached first. */
   readonly rounds: number | undefined;
   /**
    * Number of messages sent, including dropped ones. `payloads` counts those that carried words.

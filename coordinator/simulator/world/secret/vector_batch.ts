@@ -8,11 +8,17 @@
 /** Exchanges per batch, chosen so that the working set fits in the L1 cache. */
 export const BATCH = 256;
 
-/** `GETS`: the caller learns from the peer; `GIVES`: the peer learns from the caller. */
+/**
+ * Direction flags of an exchange. `GETS` means that the initiator receives new words from its peer,
+ * and `GIVES` means that it sends new words to its peer.
+ */
 export const GETS = 1;
 export const GIVES = 2;
 
-/** Up to {@linkcode BATCH} exchanges, ordered by caller. */
+/**
+ * Up to {@linkcode BATCH} gossip exchanges, ordered by the index of the initiating robot (the
+ * caller).
+ */
 export class VectorBatch {
   readonly callers = new Int32Array(BATCH);
   readonly callees = new Int32Array(BATCH);

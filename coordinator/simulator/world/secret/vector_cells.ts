@@ -6,12 +6,16 @@
  */
 import type { TraceHash } from "../trace_hash.ts";
 
-/** Cell alignment in 32-bit integers, to avoid straddling cache lines. */
+/**
+ * Alignment of each robot's record (cell), in 32-bit integers. Keeps records from straddling cache
+ * lines.
+ */
 const ALIGNMENT = 4;
 
 /**
- * Returns the number of 32-bit integers per robot inside and outside its cell. With extra fields,
- * the current bitset is stored separately because it would not fit in the same cache line.
+ * Returns how many 32-bit integers a robot needs in its main record (`cell`) and in a separate
+ * array (`external`). If the record has extra fields, the current bitset is stored separately
+ * because it would not fit in the same cache line.
  */
 function sizesOf(words: number, fields: number): { cell: number; external: number } {
   const width = widthOf(words);
@@ -30,7 +34,10 @@ function widthOf(words: number): number {
 }
 
 export class VectorCells {
-  /** One cell per robot: its start-of-round bitset, followed by any extra fields. */
+  /**
+   * One record (cell) per robot, containing its bitset as of the start of the round, followed by
+   * any extra fields.
+   */
   readonly data: Int32Array;
   readonly size: number;
   readonly fieldsAt: number;
@@ -80,7 +87,10 @@ export class VectorCells {
     }
   }
 
-  /** Loads the robots' cells back to back, so that the cache misses overlap. */
+  /**
+   * Reads the given robots' records in a tight loop, so that the CPU handles the cache misses in
+   * parallel.
+   */
   prefetch(robots: Int32Array, count: number): void {
     const { data, size } = this;
     let sink = 0;
@@ -110,7 +120,10 @@ export class VectorCells {
     return false;
   }
 
-  /** Merges the start-of-round bitset of `from` into `to`. Returns the number of new words. */
+  /**
+   * Gives robot `to` the words that robot `from` knew at the start of the round. Returns how many
+   * were new.
+   */
   learn(to: number, from: number, trace: TraceHash): number {
     const { data, size } = this;
     const now = this.#now;

@@ -27,7 +27,10 @@ interface LossSetting {
   readonly seed: string;
 }
 
-/** Extra fields per cell: the robot's key and its count of replies sent. */
+/**
+ * Number of extra fields stored per robot: the hash of its ID and the number of replies it has
+ * sent.
+ */
 export const LOSS_FIELDS = 2;
 
 const KEY = 0;
@@ -41,7 +44,7 @@ export class VectorLoss {
   readonly #ruleKey: number;
   readonly #draws: FirstDraws;
   readonly #cells: VectorCells;
-  /** Each robot's count of replies sent, as of the start of the round. */
+  /** Number of replies that each robot had sent by the start of the round. */
   readonly #sentBefore: Int32Array;
   /**
    * Senders and receivers of this round's deferred updates (the third message of each exchange).

@@ -35,7 +35,10 @@ export interface VectorSetting {
   readonly seed: string;
 }
 
-/** One-byte summary of a robot's progress, small enough that a million fit in the CPU cache. */
+/**
+ * Progress levels: a robot knows no words, some words or all words. At one byte per robot, the
+ * levels of a million robots fit in the CPU cache.
+ */
 const NOTHING = 0;
 const SOME = 1;
 const ALL = 2;
@@ -48,8 +51,8 @@ export class VectorWorld {
   readonly #cells: VectorCells;
   readonly #keys: Int32Array;
   /**
-   * Each robot's level ({@linkcode NOTHING}, {@linkcode SOME} or {@linkcode ALL}) at the start of
-   * the round.
+   * Each robot's progress at the start of the round: {@linkcode NOTHING}, {@linkcode SOME} or
+   * {@linkcode ALL}.
    */
   readonly #levelsBefore: Uint8Array;
   readonly #levels: Uint8Array;
@@ -149,7 +152,7 @@ export class VectorWorld {
     this.#batch.size = size;
   }
 
-  /** Removes exchanges in which both robots are empty or both are complete. */
+  /** Removes exchanges in which both robots know no words or both know every word. */
   #skipEqualPairs(): void {
     const { callers, callees, size } = this.#batch;
     const levels = this.#levelsBefore;
@@ -185,7 +188,7 @@ export class VectorWorld {
     batch.size = size;
   }
 
-  /** Delivers the peers' replies and sends the callers' updates. */
+  /** Delivers the reply in each exchange, then sends the initiating robot's update. */
   #reply(): void {
     const batch = this.#batch;
     const loss = this.#loss;

@@ -1,14 +1,14 @@
 /**
  * Mesh invariant: a counter never counts an increment twice, and includes every acknowledged
- * increment after convergence. This must also hold across restarts and while nodes absorb the
- * counts of earlier generations.
+ * increment after convergence. This must also hold across restarts, including while a node merges
+ * the counts it made before restarting into its current count.
  *
  * @module
  */
 import type { MeshCounter } from "../../../../robots/mesh/merged_map.ts";
 import type { Invariant } from "./system.ts";
 
-/** Increments made by one generation of a node. */
+/** Numbers of increments that a node has made since it last started. */
 export interface Counts {
   readonly made: number;
   readonly acknowledged: number;

@@ -1,6 +1,6 @@
 /**
- * Starts a simulated mesh node with the production core and store. The first node has no disk, so
- * it always restarts with empty state.
+ * Starts a simulated mesh node using the production `MeshCore` and `MeshStore`. The first node has
+ * no disk, so it always restarts with empty state.
  *
  * @module
  */
@@ -12,7 +12,10 @@ import { DiskJournal } from "../../../../robots/storage/disk_journal.ts";
 import type { MessageCodec, SystemEnvironment } from "./system.ts";
 
 export interface MeshInstance {
-  /** The current core. Replaced if a clock rollback forces a new generation. */
+  /**
+   * The node's current `MeshCore`. It is replaced if the node must switch to a new generation
+   * number because its clock was set back.
+   */
   readonly core: MeshCore;
   readonly store: MeshStore;
   /** Calls `done` once all writes are durable. A node without a disk never calls it. */
@@ -69,7 +72,8 @@ export function startMeshInstance(
       return core;
     },
     store,
-    // All nodes can crash at once, so a node without a disk never acknowledges writes.
+    // A node without a disk never acknowledges writes. Replication alone is not durable, because
+    // all nodes can crash at once.
     flush: (done) => core.flush(hasDisk ? done : () => {}),
   };
 }

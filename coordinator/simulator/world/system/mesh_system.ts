@@ -22,12 +22,12 @@ export type MeshOperation =
   | { readonly kind: "set"; readonly key: string; readonly value: number }
   | { readonly kind: "delete"; readonly key: string }
   | { readonly kind: "count" }
-  /** Sets an ephemeral key, which expires with the node's current generation. */
+  /** Sets an ephemeral key, which expires when the node stops or restarts. */
   | { readonly kind: "appear" };
 
 export interface MeshNode extends SystemNode<Uint8Array, MeshOperation> {
   readonly core: MeshCore;
-  /** Writes that the invariant has not consumed yet. */
+  /** Writes that the `noLostWrite` invariant has not processed yet. */
   readonly writes: Write[];
   readonly counts: Counts;
   readonly votes: MeshCounter;
@@ -100,7 +100,10 @@ function haveEqualStates(nodes: readonly MeshNode[]): boolean {
   return others.every((each) => each === first);
 }
 
-/** Includes timestamps, because two different writes may set the same value. */
+/**
+ * Serializes a node's state for comparison. Timestamps are included because two different writes
+ * may set the same value.
+ */
 function stateOf({ state }: MeshCore): string {
   const live = state.liveKeys().map((key) => [key, state.get(key), state.history(key)!.stamp]);
   return JSON.stringify(live);

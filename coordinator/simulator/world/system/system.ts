@@ -10,7 +10,7 @@ import type { Disk } from "../../../../robots/storage/disk_contract.ts";
 
 /**
  * The clocks, randomness, network and storage available to a simulated node. To keep runs
- * deterministic, a node must not use any others.
+ * deterministic, a node must use these instead of the platform's APIs.
  */
 export interface SystemEnvironment<Message> extends Environment {
   /** ID of this node, such as `r1`. */
@@ -122,7 +122,7 @@ export interface System<
   /** Creates fresh invariants for one run. */
   invariants(): readonly Invariant<Node, Operation>[];
   /**
-   * Returns whether all nodes have the same state, which is required after faults and client
+   * Returns whether all nodes have the same state. This must become true after faults and client
    * operations have ended. Compare full states, because query results can match by coincidence.
    */
   converged(nodes: readonly Node[]): boolean;

@@ -25,7 +25,8 @@ export function followPlayhead(view: View, playhead: Playhead): void {
   };
   playhead.onChange(() => {
     const { atS, isPlaying } = playhead;
-    // Scroll by a full view when playback leaves the visible range.
+    // When playback leaves the visible time range, scroll so that the range starts at the playback
+    // position.
     if (isPlaying && (atS < view.fromS || atS > view.toS)) view.show(atS, atS + view.widthS);
     positionAll();
   });

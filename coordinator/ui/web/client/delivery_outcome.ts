@@ -4,7 +4,10 @@
  * @module
  */
 
-/** Blocks store indexes into this array. `loss` and all later entries are drop reasons. */
+/**
+ * All delivery outcomes. Recordings store an outcome as its index in this array. The entries from
+ * `loss` onward are reasons for dropping a message.
+ */
 export const DELIVERY_OUTCOMES = [
   "sent",
   "received",
@@ -17,7 +20,9 @@ export const DELIVERY_OUTCOMES = [
   "refused",
 ] as const;
 
-/** Outcome of one copy of a message. `in flight` means that the run ended first. */
+/**
+ * Outcome of one copy of a message. `in flight` means that the run ended before the copy arrived.
+ */
 export type DeliveryOutcome = (typeof DELIVERY_OUTCOMES)[number];
 
 export function isLost(outcome: DeliveryOutcome): boolean {

@@ -16,21 +16,23 @@ export interface Delivery {
   readonly isCopy: boolean;
 }
 
-/** Number of deliveries per time index entry. */
-const GROUP = 256;
+/**
+ * Number of consecutive deliveries that share one entry in the index used for time range queries.
+ */
+const GROUP_SIZE = 256;
 
 const FIRST_LOSS = DELIVERY_OUTCOMES.indexOf("loss");
 
 /** Deliveries in order of completion. Only the first `count` entries of each column are valid. */
 export class DeliveryTable {
   count = 0;
-  messages = new Uint32Array(GROUP);
-  fromS = new Float64Array(GROUP);
-  toS = new Float64Array(GROUP);
-  /** Indexes into {@linkcode DELIVERY_OUTCOMES}. */
-  #outcomes = new Uint8Array(GROUP);
-  #copies = new Uint8Array(GROUP);
-  /** Earliest start and latest end of each group. */
+  messages = new Uint32Array(GROUP_SIZE);
+  fromS = new Float64Array(GROUP_SIZE);
+  toS = new Float64Array(GROUP_SIZE);
+  /** Outcome of each delivery, as an index into {@linkcode DELIVERY_OUTCOMES}. */
+  #outcomes = new Uint8Array(GROUP_SIZE);
+  #copies = new Uint8Array(GROUP_SIZE);
+  /** Earliest send time and latest arrival time in each group of deliveries. */
   readonly #startedS: number[] = [];
   readonly #endedS: number[] = [];
 
@@ -42,7 +44,7 @@ export class DeliveryTable {
     this.toS[delivery] = toS;
     this.#outcomes[delivery] = outcome;
     this.#copies[delivery] = isCopy ? 1 : 0;
-    if (delivery % GROUP === 0) {
+    if (delivery % GROUP_SIZE === 0) {
       this.#startedS.push(fromS);
       this.#endedS.push(toS);
       return;
@@ -71,15 +73,15 @@ export class DeliveryTable {
     const found: number[] = [];
     for (const [group, startedS] of this.#startedS.entries()) {
       if (startedS > toS || this.#endedS[group]! < fromS) continue;
-      const last = Math.min(this.count, (group + 1) * GROUP);
-      for (let delivery = group * GROUP; delivery < last; delivery++) {
+      const last = Math.min(this.count, (group + 1) * GROUP_SIZE);
+      for (let delivery = group * GROUP_SIZE; delivery < last; delivery++) {
         if (this.toS[delivery]! >= fromS && this.fromS[delivery]! <= toS) found.push(delivery);
       }
     }
     return found;
   }
 
-  /** Returns the deliveries that overlap the time range as objects. */
+  /** Returns a `Delivery` object for each delivery that overlaps the time range. */
   list(fromS = 0, toS = Infinity): Delivery[] {
     return this.within(fromS, toS).map((delivery) => this.at(delivery));
   }

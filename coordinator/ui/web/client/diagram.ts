@@ -22,19 +22,30 @@ const DROP_LABELS: Partial<Record<DeliveryOutcome, string>> = {
   gone: "unknown node",
   refused: "rejected",
 };
-/** Maximum distance between a click and an arrow, in pixels. */
+/** Maximum distance in pixels at which a click still selects an arrow. */
 const HIT_RADIUS = 8;
-const LANE_MIN = 14;
+const LANE_HEIGHT_MIN = 14;
 const LANE_MAX = 28;
-/** Target height of all lanes, in pixels. Exceeded if the lane labels need more space. */
+/**
+ * Preferred height of the diagram, in pixels. The diagram is taller if its labels need more space.
+ */
 const HEIGHT = 560;
-/** Above this number of lanes, lanes shrink to fit and only some are labeled. */
-const NAMED_MAX = 100;
+/**
+ * If the diagram has more lanes (participant rows) than this, they are shrunk to fit and only some
+ * are labeled.
+ */
+const LABELED_LANES_MAX = 100;
 
-/** Assignment of participants to lanes. Clients may share a lane. */
+/**
+ * Assignment of participants to the horizontal lanes of the diagram. Several clients may share a
+ * lane.
+ */
 export interface Lanes {
   readonly names: readonly string[];
-  /** Lane for each name index, or -1 if the participant is hidden. */
+  /**
+   * Maps each participant's index to its lane in the diagram, or to -1 if the participant is
+   * hidden.
+   */
   readonly of: readonly number[];
 }
 
@@ -57,7 +68,7 @@ export function lanesOf(names: readonly string[], facts: RunFacts, clients: Clie
 }
 
 function laneHeight({ names }: Pick<Lanes, "names">): number {
-  const minHeight = names.length > NAMED_MAX ? 0 : LANE_MIN;
+  const minHeight = names.length > LABELED_LANES_MAX ? 0 : LANE_HEIGHT_MIN;
   return Math.max(minHeight, Math.min(LANE_MAX, HEIGHT / Math.max(1, names.length)));
 }
 
@@ -75,7 +86,10 @@ export interface Diagram {
   readonly selected: number | undefined;
 }
 
-/** Returns the deliveries between visible lanes that overlap the time range. */
+/**
+ * Returns the deliveries that overlap the time range and whose sender and receiver are both
+ * visible.
+ */
 export function deliveriesWithin(
   { messages, lanes }: Pick<Diagram, "messages" | "lanes">,
   fromS: number,
@@ -152,7 +166,7 @@ function drawLanes(lanes: Lanes, { context, width, color }: Sheet): void {
 
 /** Returns the label interval: 1 labels every lane, 2 every other lane, and so on. */
 function lanesPerName(height: number): number {
-  return Math.ceil(LANE_MIN / height);
+  return Math.ceil(LANE_HEIGHT_MIN / height);
 }
 
 /** Draws the lane labels on an opaque background that covers arrows entering from the left. */

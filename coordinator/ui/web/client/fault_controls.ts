@@ -9,8 +9,8 @@ import type { Run } from "./run.ts";
 
 /** Element ID, display unit and display scale of each slider. */
 const SLIDERS = [
-  ["loss", " %", 100],
-  ["duplicate", " %", 100],
+  ["loss", "%", 100],
+  ["duplicate", "%", 100],
   ["delayMs", " ms", 1],
 ] as const;
 
@@ -35,7 +35,7 @@ interface PendingCommand {
   readonly isApplied: () => boolean;
 }
 
-/** Labels the partition and kill buttons for the current state. */
+/** Updates the labels of the partition and kill buttons to match the current state. */
 export function labelButtons(now: {
   readonly isPartitioned: boolean;
   readonly isDown: boolean;

@@ -18,10 +18,13 @@ interface TimedBlock {
   readonly figures: { readonly sent: number; readonly lost: number; readonly restarts: number };
 }
 
-/** Playback buffer. Blocks arrive every 100 ms, so this is enough to avoid stalls. */
+/**
+ * Seconds of data to buffer before playing. The server sends data every 100 ms, so this is enough
+ * to avoid stalls.
+ */
 const BUFFER_S = 0.3;
 
-/** Playback within this distance of the latest event counts as following the live run. */
+/** Playback is considered live if it is within this many seconds of the latest event. */
 const FOLLOW_THRESHOLD_S = 1;
 
 /** Refresh interval of the message diagram and list. */

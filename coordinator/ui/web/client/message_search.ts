@@ -12,7 +12,9 @@ import type { DeliveryTable } from "./delivery_table.ts";
 /** Maximum length of a body preview, in characters. */
 const PREVIEW_LENGTH_MAX = 160;
 
-/** Maximum number of list rows, so that layout fits in one frame. */
+/**
+ * Maximum number of rows in the message list, so that the browser can lay it out within one frame.
+ */
 const LISTED_MAX = 100;
 
 /**
@@ -34,8 +36,8 @@ export function search(messages: Messages, query: string): Uint8Array | undefine
 }
 
 /**
- * Returns the next (1) or previous (-1) candidate in send order, wrapping around. Without a
- * selection, starts from `fromS`.
+ * Returns the next (1) or previous (-1) delivery in order of send time, wrapping around at either
+ * end. If nothing is selected, the search starts at `fromS`.
  */
 export function stepThrough(
   { fromS: sentS, messages }: DeliveryTable,
@@ -132,7 +134,7 @@ function hasValue(body: string, value: string): boolean {
   let key = "";
   for (const [leaf, name] of body.matchAll(LEAVES)) {
     if (leaf === value && !MESSAGE_ID_KEYS.includes(key)) return true;
-    // A key applies only to the token that follows it.
+    // A JSON object key applies only to the token that immediately follows it.
     key = name ?? "";
   }
   return false;

@@ -21,11 +21,11 @@ export interface MessageBlock {
   readonly dest: readonly number[];
   /** Distinct message bodies in this block. */
   readonly texts: readonly string[];
-  /** Indexes into {@linkcode texts}. */
+  /** Body of each new message, as an index into {@linkcode texts}. */
   readonly bodies: readonly number[];
   /** Microseconds since the previous event. */
   readonly stepsUs: readonly number[];
-  /** Indexes into `DELIVERY_OUTCOMES`. */
+  /** Outcome of each event, as an index into `DELIVERY_OUTCOMES`. */
   readonly outcomes: readonly number[];
   /**
    * Back-reference to each event's message: 0 introduces a new message, 1 is the most recent one,
@@ -53,7 +53,7 @@ export class Messages {
     for (const name of block.src) this.src.push(name);
     for (const name of block.dest) this.dest.push(name);
     for (const body of block.bodies) this.bodies.push(block.texts[body]!);
-    // Indexed loop for speed: a run can have a million events.
+    // Use an indexed loop for speed, because a run can have a million events.
     for (let i = 0; i < block.stepsUs.length; i++) {
       this.#nowUs += block.stepsUs[i]!;
       const nowS = this.#nowUs / 1e6;
@@ -115,7 +115,10 @@ export class Messages {
     else copies.push(fromS);
   }
 
-  /** Completes a delivery: the original first, then duplicates in creation order. */
+  /**
+   * Records the outcome of one copy of a message. Outcomes are assigned to the original first, and
+   * then to its duplicates in the order they were created.
+   */
   #arrive(message: number, toS: number, outcome: number): void {
     const isCopy = !this.#isInFlight[message];
     this.#isInFlight[message] = false;

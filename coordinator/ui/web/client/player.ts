@@ -15,16 +15,16 @@ import { REAL_TIME, SPEEDS } from "./speeds.ts";
 
 /** Fade-out duration, in wall-clock seconds. */
 const FADE_S = 0.6;
-const RING_MAX = 640;
+const RING_SIZE_MAX = 640;
 /** Viewport height reserved for the controls below the ring, in pixels. */
 const CONTROLS_HEIGHT = 370;
-const RING_MIN = 300;
+const RING_SIZE_MIN = 300;
 /** Canvas height when there are no robots. */
 const EMPTY_HEIGHT = 60;
 const AXIS_HEIGHT = 150;
 /** The initial speed is chosen so that playback takes at most this long, if possible. */
-const PLAYED_S_MAX = 40;
-/** Round length assumed for runs without gossip rounds. */
+const PLAYBACK_DURATION_S_MAX = 40;
+/** Duration of one playback round in seconds, used when the run has no gossip interval. */
 const DEFAULT_ROUND_S = 1;
 
 const CONDITION_LABELS = {
@@ -96,7 +96,7 @@ export class Player {
   /** Picks an initial speed at which a long run does not take minutes to play. */
   #chooseSpeed(): void {
     const rounds = Math.max(...this.#panels.map(({ run }) => run.endS)) / this.#roundS;
-    const speed = SPEEDS.find((each) => each >= 1 && rounds / each <= PLAYED_S_MAX);
+    const speed = SPEEDS.find((each) => each >= 1 && rounds / each <= PLAYBACK_DURATION_S_MAX);
     const chosen = this.playhead.isLive ? REAL_TIME : String(speed ?? SPEEDS.at(-1));
     find("#speed", HTMLSelectElement).value = chosen;
     this.#hasSpeed = true;
@@ -136,8 +136,8 @@ export class Player {
     this.#redrawRings = figures.map(({ canvas, caption, i }) => {
       const height = (): number => {
         if (this.#panels[i]?.run.robots.count === 0) return EMPTY_HEIGHT;
-        const available = Math.max(RING_MIN, window.innerHeight - CONTROLS_HEIGHT);
-        return Math.min(canvas.clientWidth, available, RING_MAX);
+        const available = Math.max(RING_SIZE_MIN, window.innerHeight - CONTROLS_HEIGHT);
+        return Math.min(canvas.clientWidth, available, RING_SIZE_MAX);
       };
       const { redraw, current } = createSurface(canvas, height, (sheet) => {
         const panel = this.#panels[i];
@@ -172,7 +172,7 @@ export class Player {
     this.selected = robot;
     this.#delivery = delivery;
     this.#activePanel = panel;
-    // Seek in place so that playhead listeners render the new selection.
+    // Seek to the current position to make the playhead's listeners redraw with the new selection.
     this.playhead.seek(this.playhead.atS);
   }
 

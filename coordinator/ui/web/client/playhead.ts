@@ -22,7 +22,7 @@ export class Playhead {
   isPaused = false;
   readonly #listeners: (() => void)[] = [];
   #atS = 0;
-  /** Seconds of run time per wall-clock second. */
+  /** Playback speed, in seconds of the recording per second of real time. */
   #speed = 1;
   #isPlaying = false;
   #frameMs: number | undefined;

@@ -10,10 +10,11 @@ import type { FaultFacts, Run } from "./run.ts";
 import type { Surface } from "./surface.ts";
 
 /** Minimum circle radius for drawing the robot's name, in pixels. */
-const NAMED_RADIUS = 12;
+const LABELED_RADIUS_MIN = 12;
 
 /**
- * Number of fill shades for progress. Drawing one path per shade is fast for any number of robots.
+ * Number of color shades used to show a robot's progress. All robots with the same shade are drawn
+ * as one path, which keeps large rings fast.
  */
 const SHADES = 12;
 
@@ -93,7 +94,7 @@ function drawRobots(
       context.arc(layout.x[robot]!, layout.y[robot]!, radius, 0, 2 * Math.PI);
     }
   };
-  // Mark the selection with a halo, because outlines already indicate a robot's condition.
+  // Mark the selected robot with a halo, because outlines are already used to show a robot's state.
   if (selected !== undefined) {
     context.fillStyle = color("ink");
     context.globalAlpha = 0.3;
@@ -103,7 +104,7 @@ function drawRobots(
     context.globalAlpha = 1;
   }
   // Skip the background for small circles, where it is invisible and slow to draw.
-  if (layout.radius >= NAMED_RADIUS) {
+  if (layout.radius >= LABELED_RADIUS_MIN) {
     context.fillStyle = color("paper");
     circles(() => true, layout.radius + 1);
     context.fill();
@@ -119,7 +120,7 @@ function drawRobots(
   }
   context.globalAlpha = 1;
   context.lineWidth = Math.min(2, layout.radius / 3);
-  context.setLineDash(layout.radius < NAMED_RADIUS ? [] : [4, 4]);
+  context.setLineDash(layout.radius < LABELED_RADIUS_MIN ? [] : [4, 4]);
   for (const [condition, name] of INACTIVE_OUTLINES) {
     context.strokeStyle = color(name);
     circles((state) => state.condition === condition, layout.radius - 1);
@@ -134,7 +135,7 @@ function drawRobots(
   circles(({ condition }) => condition === "winner", layout.radius * 1.17 + 1);
   context.lineWidth = 3;
   context.stroke();
-  if (layout.radius >= NAMED_RADIUS) drawNames(run, states, layout, sheet);
+  if (layout.radius >= LABELED_RADIUS_MIN) drawNames(run, states, layout, sheet);
 }
 
 /** Outline colors for robots that are not running. */

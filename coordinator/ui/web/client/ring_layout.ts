@@ -16,7 +16,9 @@ export interface RingLayout {
 const RADIUS_MAX = 23;
 /** Circle radius as a fraction of the distance between neighbors. */
 const RADIUS_RATIO = 0.4;
-/** Maximum depth of all rows, as a fraction of the ring's radius. */
+/**
+ * Maximum combined thickness of the concentric rows of robots, as a fraction of the ring's radius.
+ */
 const ROWS_DEPTH = 0.34;
 const MARGIN = 6;
 
@@ -38,7 +40,7 @@ export function layOutRing(count: number, size: number): RingLayout {
   return { x, y, radius };
 }
 
-/** Finds the number of rows that maximizes the spacing between robots. */
+/** Finds the number of concentric rows that maximizes the spacing between robots. */
 function rowsOf(count: number, outer: number): { rows: number; pitch: number } {
   let best = { rows: 1, pitch: (2 * Math.PI * outer) / Math.max(1, count) };
   for (let rows = 2; rows <= count; rows++) {

@@ -16,12 +16,12 @@ import type { Delivery } from "./delivery_table.ts";
  */
 const MESSAGES_MAX = 250;
 
-/** Maximum distance between a click and a message, in pixels. */
+/** Maximum distance in pixels at which a click still selects a message. */
 const HIT_RADIUS = 9;
 
 export interface Moment {
   readonly atS: number;
-  /** Fade-out duration, in seconds of run time. */
+  /** Fade-out duration, in seconds on the run's timeline. */
   readonly fadeS: number;
   /** Index of the selected robot, if any. */
   readonly robot: number | undefined;
@@ -33,7 +33,7 @@ export interface Moment {
 interface Trail {
   readonly number: number;
   readonly delivery: Delivery;
-  /** Path traveled so far. */
+  /** Path that the message has traveled so far. */
   readonly line: Line;
   /** Fade-out progress from 0 to 1. Negative while the message is in flight. */
   readonly age: number;
@@ -101,7 +101,10 @@ export function drawTraffic(
   context.globalAlpha = 1;
 }
 
-/** Returns the delivery closest to a point given relative to the ring's center. */
+/**
+ * Returns the delivery closest to the point (`x`, `y`), which is relative to the center of the
+ * ring.
+ */
 export function deliveryNear({ trails }: Traffic, x: number, y: number): number | undefined {
   let nearest: number | undefined;
   let minDistance = HIT_RADIUS;

@@ -1,21 +1,24 @@
 /**
- * History of each robot's condition and word count. Supports queries at any time, so the player can
+ * History of each robot's state and word count. Any point in time can be queried, so the player can
  * seek backward.
  *
  * @module
  */
 
-/** Possible robot conditions. Blocks store indexes into this array. */
+/** Possible states of a robot. Recordings store a state as its index in this array. */
 export const CONDITIONS = ["up", "done", "winner", "paused", "down"] as const;
 
 export type Condition = (typeof CONDITIONS)[number];
 
-/** Columnar block of state changes. Each row holds a robot's new condition and word count. */
+/**
+ * Block of robot state changes, stored as parallel arrays. Each change has the robot's new state
+ * and word count.
+ */
 export interface RobotBlock {
   /** Microseconds since the previous change. */
   readonly stepsUs: readonly number[];
   readonly robots: readonly number[];
-  /** Indexes into {@linkcode CONDITIONS}. */
+  /** New state of the robot in each change, as an index into {@linkcode CONDITIONS}. */
   readonly conditions: readonly number[];
   readonly known: readonly number[];
 }
@@ -38,7 +41,10 @@ export class Robots {
   readonly count: number;
   /** Total number of words, or 0 if the run does not track words. */
   readonly total: number;
-  /** Time series of the mean fraction of words known: timestamps here, values in `shares`. */
+  /**
+   * Timestamps of the samples in `shares`, which tracks the average fraction of the words that each
+   * robot knows.
+   */
   readonly sharesAtS: number[];
   readonly shares: number[] = [0];
   readonly #changes: readonly Changes[];

@@ -9,7 +9,7 @@ import { type RobotBlock, Robots } from "./robots.ts";
 /** Run metadata. Times are in seconds since the start of the run. */
 export interface RunFacts {
   readonly endS: number;
-  /** Start of the retained history. @default 0 */
+  /** Earliest time for which events are still available. @default 0 */
   readonly knownFromS?: number;
   readonly nodes: readonly string[];
   /** Names of the services that nodes can call, such as key-value stores. */
@@ -34,9 +34,12 @@ export interface FaultFacts {
 export interface GossipFacts {
   /** Number of words in the secret. */
   readonly words: number;
-  /** Messages of this type carry words. */
+  /** Type of the messages that carry words of the secret. */
   readonly payload: string;
-  /** Predicted mean fraction of words known, sampled at regular intervals. */
+  /**
+   * Predicted progress curve: the average fraction of the words that each robot knows, sampled at
+   * regular intervals.
+   */
   readonly expected?: {
     readonly fromS: number;
     readonly stepS: number;
@@ -56,8 +59,8 @@ export class Run {
   readonly messages = new Messages();
   readonly robots: Robots;
   /**
-   * Ring slot for each name index, or -1 for participants that are not on the ring, such as
-   * clients.
+   * Maps each participant's index to its position on the ring, or to -1 for participants that are
+   * not drawn there, such as clients.
    */
   readonly #slots: number[] = [];
 
@@ -80,14 +83,17 @@ export class Run {
     }
   }
 
-  /** Returns the ring slots of a message's sender and receiver. */
+  /** Returns the positions of a message's sender and receiver on the ring. */
   slotsOf(message: number): readonly [from: number, to: number] {
     const { src, dest } = this.messages;
     return [this.#slots[src[message]!]!, this.#slots[dest[message]!]!];
   }
 }
 
-/** Returns whether a message carries words. Always true for runs that do not track words. */
+/**
+ * Returns whether a message carries words of the secret. Always returns true for systems that have
+ * no secret.
+ */
 export function carriesWords(
   { facts, messages }: Pick<Run, "facts" | "messages">,
   message: number,

@@ -16,7 +16,7 @@ export interface Surface {
 export interface Drawing {
   /** Schedules a redraw for the next frame. */
   readonly redraw: () => void;
-  /** Returns the current createSurface, or `undefined` if no 2D context is available. */
+  /** Returns the current drawing surface, or `undefined` if no 2D context is available. */
   readonly current: () => Surface | undefined;
 }
 

@@ -12,14 +12,14 @@ import { LEFT } from "./stage.ts";
 import type { Surface } from "./surface.ts";
 import { ticks } from "./view.ts";
 
-/** Height of a fault lane, in pixels. */
-const LANE = 16;
+/** Height of each row of fault markers above the chart, in pixels. */
+const FAULT_LANE_HEIGHT = 16;
 const BAR = 5;
 /** Bottom margin for time labels. */
-const BOTTOM = 20;
+const BOTTOM_MARGIN = 20;
 const TOP_MARGIN = 8;
 /** Right margin, wide enough for half of the playhead's dot. */
-const RIGHT = 6;
+const RIGHT_MARGIN = 6;
 /** Width of a time label. */
 const TIME_WIDTH = 50;
 
@@ -42,16 +42,16 @@ export function drawTimeAxis(runs: readonly NamedRun[], moment: AxisMoment, shee
   context.textBaseline = "middle";
   const outages = first.robots.outages;
   const lanes = drawFaultLanes(first, outages, moment, sheet);
-  const plot = { top: lanes * LANE + TOP_MARGIN, bottom: height - BOTTOM };
+  const plot = { top: lanes * FAULT_LANE_HEIGHT + TOP_MARGIN, bottom: height - BOTTOM_MARGIN };
   drawTicks(moment, plot, sheet);
   const playheadX = axisX(moment.atS, moment, width);
   if (first.robots.total > 0) labelYAxis(plot, sheet);
   if (runs.length === 1) drawExpected(first, moment, plot, sheet);
   for (const { run } of runs) {
-    if (run.robots.total > 0) drawShares(run, moment, plot, sheet);
+    if (run.robots.total > 0) drawProgressCurve(run, moment, plot, sheet);
     else drawActivity(run, moment, plot, sheet);
   }
-  // Dim the part after the playhead.
+  // Dim the part of the chart that has not been played yet.
   context.fillStyle = color("paper");
   context.globalAlpha = 0.65;
   context.fillRect(playheadX, plot.top - 4, width - playheadX, plot.bottom - plot.top + 4);
@@ -65,11 +65,11 @@ export function drawTimeAxis(runs: readonly NamedRun[], moment: AxisMoment, shee
 }
 
 function axisX(atS: number, { endS }: AxisMoment, width: number): number {
-  return LEFT + (atS / Math.max(endS, 1e-9)) * (width - LEFT - RIGHT);
+  return LEFT + (atS / Math.max(endS, 1e-9)) * (width - LEFT - RIGHT_MARGIN);
 }
 
 export function axisTime(x: number, { endS }: AxisMoment, width: number): number {
-  return ((x - LEFT) / Math.max(1, width - LEFT - RIGHT)) * endS;
+  return ((x - LEFT) / Math.max(1, width - LEFT - RIGHT_MARGIN)) * endS;
 }
 
 interface Plot {
@@ -90,7 +90,7 @@ function drawFaultLanes(
   ].filter(({ spans }) => spans.length > 0);
   context.textAlign = "right";
   for (const [lane, { name, spans }] of lanes.entries()) {
-    const y = lane * LANE + LANE / 2;
+    const y = lane * FAULT_LANE_HEIGHT + FAULT_LANE_HEIGHT / 2;
     context.fillStyle = color("bad");
     for (const { fromS, toS } of spans) {
       const from = axisX(fromS, moment, width);
@@ -103,7 +103,10 @@ function drawFaultLanes(
   return lanes.length;
 }
 
-/** Returns the label of the outage lane: the robot's name, or a count if several were down. */
+/**
+ * Returns the label for the row that shows outages: the robot's name, or the number of robots if
+ * several were down.
+ */
 function outageLabel(nodes: readonly string[], outages: readonly Outage[]): string {
   const [one, ...others] = new Set(
     outages.filter(({ fromS }) => fromS > 0).map(({ robot }) => robot),
@@ -119,14 +122,14 @@ function drawTicks(moment: AxisMoment, { top, bottom }: Plot, sheet: Surface): v
   context.beginPath();
   for (const y of [top, (top + bottom) / 2, bottom]) {
     context.moveTo(LEFT, Math.round(y) + 0.5);
-    context.lineTo(width - RIGHT, Math.round(y) + 0.5);
+    context.lineTo(width - RIGHT_MARGIN, Math.round(y) + 0.5);
   }
   context.stroke();
   context.fillStyle = color("soft");
   for (const atS of ticks(0, moment.endS, width / 110)) {
     const x = axisX(atS, moment, width);
     context.textAlign = x > width - TIME_WIDTH ? "right" : "start";
-    context.fillText(`${Number(atS.toPrecision(6))} s`, x, bottom + BOTTOM / 2 + 2);
+    context.fillText(`${Number(atS.toPrecision(6))} s`, x, bottom + BOTTOM_MARGIN / 2 + 2);
   }
   context.textAlign = "start";
 }
@@ -135,7 +138,7 @@ function labelYAxis(plot: Plot, { context, color }: Surface): void {
   context.textAlign = "right";
   context.fillStyle = color("soft");
   for (const share of [0, 0.5, 1]) {
-    context.fillText(`${share * 100} %`, LEFT - 8, heightOf(share, plot));
+    context.fillText(`${share * 100}%`, LEFT - 8, heightOf(share, plot));
   }
   context.textAlign = "start";
 }
@@ -157,7 +160,7 @@ function drawExpected({ facts }: Run, moment: AxisMoment, plot: Plot, sheet: Sur
   context.setLineDash([]);
 }
 
-function drawShares({ robots }: Run, moment: AxisMoment, plot: Plot, sheet: Surface): void {
+function drawProgressCurve({ robots }: Run, moment: AxisMoment, plot: Plot, sheet: Surface): void {
   const { context, width, color } = sheet;
   context.strokeStyle = color("know");
   context.lineWidth = 2.5;
@@ -187,7 +190,10 @@ function drawShares({ robots }: Run, moment: AxisMoment, plot: Plot, sheet: Surf
 /** Number of buckets in the message histogram. */
 const BARS = 200;
 
-/** Draws a histogram of sent messages, for runs that do not track words. */
+/**
+ * Draws a histogram of sent messages. It replaces the progress curve for systems that have no
+ * secret.
+ */
 function drawActivity({ messages }: Run, moment: AxisMoment, plot: Plot, sheet: Surface): void {
   const { context, width, color } = sheet;
   const sent = messages.activity(moment.endS, BARS);

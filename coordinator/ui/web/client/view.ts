@@ -5,7 +5,10 @@
  * @module
  */
 
-/** Zoom limit, because timestamps have microsecond resolution. */
+/**
+ * Shortest time range that can be shown. Zooming in further is pointless, because timestamps have
+ * microsecond resolution.
+ */
 const WIDTH_S_MIN = 20e-6;
 
 export class View {
@@ -46,7 +49,7 @@ export class View {
     this.#listeners.push(listener);
   }
 
-  /** Sets the visible range, clamped to the run. */
+  /** Sets the visible time range, clamped to the duration of the run. */
   show(fromS: number, toS: number): void {
     const widthS = Math.min(this.endS, Math.max(WIDTH_S_MIN, toS - fromS));
     this.#fromS = Math.max(0, Math.min(fromS, this.endS - widthS));

@@ -40,7 +40,7 @@ export function checkCommits(operations: readonly LogOperation[], findings: LogF
       const keyCommits = commits.get(key);
       const before = keyCommits?.before(invokedAt);
       if (before !== undefined && offset < before.greatest.offset) {
-        // A commit is superseded if another was invoked after it and completed before the listing.
+        // A commit is superseded if a later commit completed before the offsets were listed.
         const explained = keyCommits!
           .of(offset)
           .some(
@@ -68,7 +68,9 @@ const NOTHING_COMMITTED = -1;
 class Commits {
   readonly #done: Commit[] = [];
   readonly #byOffset = new Map<JsonNumber, Commit[]>();
-  /** Running maxima over `#done`: the highest offset and the latest invocation. */
+  /**
+   * For each prefix of `#done`, the commit with the highest offset and the latest invocation index.
+   */
   readonly #runningMax: { greatest: Commit; lastInvokedAt: number }[] = [];
   highestAttempted: JsonNumber = 0;
 

@@ -53,7 +53,9 @@ function isMixed({ sent, polled }: LogOperation): boolean {
   return sent.size > 0 && polled.size > 0;
 }
 
-/** Returns whether any completed operation was invoked after an ok operation completed. */
+/**
+ * Returns whether any completed operation was invoked after a successful operation had finished.
+ */
 function hasRealtimeEdge(transactions: readonly LogOperation[]): boolean {
   const first = transactions.find(({ type }) => type === "ok");
   if (first === undefined) return false;

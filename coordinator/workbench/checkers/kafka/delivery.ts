@@ -10,7 +10,7 @@ import type { LogOperation, KafkaRecord } from "./operations.ts";
 
 type Identity = number | string;
 
-/** Key -> message -> the last operation that tried to send it. */
+/** The last operation that tried to send each message, indexed by key and then by message. */
 export type Writers = ReadonlyMap<string, ReadonlyMap<Identity, LogOperation>>;
 
 /** Indexes send operations by key and message. */
@@ -129,7 +129,7 @@ function checkUnseen(
     });
 }
 
-/** Maximum unseen messages listed per key, as in Jepsen. */
+/** Maximum number of never-polled messages to list per key. Jepsen uses the same limit. */
 const UNSEEN_SHOWN_MAX = 32;
 
 function contains(

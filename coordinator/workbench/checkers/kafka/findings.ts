@@ -7,8 +7,8 @@ import type { JsonNumber } from "../../../../robots/engine/json.ts";
 import type { Json } from "../history.ts";
 
 /**
- * Maximum examples per anomaly and values per example. A broken log repeats its error on every
- * poll.
+ * Maximum number of examples per anomaly, and of values per example. Without a limit, a broken log
+ * would produce an example for every poll.
  */
 export const LOG_FINDINGS_SHOWN_MAX = 32;
 
@@ -18,7 +18,10 @@ export interface LogFinding {
   readonly operations: readonly number[];
   /** The messages involved: a consecutive pair, or all conflicting messages. */
   readonly values?: readonly Json[];
-  /** Log offsets, parallel to `values` if both have the same length. */
+  /**
+   * Log offsets involved in the anomaly. If there are as many offsets as `values`, they correspond
+   * by position.
+   */
   readonly offsets?: readonly JsonNumber[];
   /** For a skip anomaly, the messages that were skipped. */
   readonly skipped?: readonly Json[];

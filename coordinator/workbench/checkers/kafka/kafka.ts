@@ -69,7 +69,8 @@ export function kafka(history: readonly HistoryEvent[], mode: CheckMode): KafkaR
   checkCycles(operations, writersOf(operations), findings);
   if (strict) checkCommits(operations, findings);
   const anomalies = findings.all;
-  // A history that is too short is not the system's fault.
+  // An empty dependency graph only means that the history is too short, so strict mode does not
+  // treat it as an anomaly.
   if (strict) delete anomalies["empty-transaction-graph"];
   const errorTypes = Object.keys(anomalies);
   const badErrorTypes = errorTypes.filter((name) => !ALLOWED.has(name));

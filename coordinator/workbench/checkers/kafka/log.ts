@@ -34,8 +34,8 @@ export interface Log {
 export type MessageSets = ReadonlyMap<string, ReadonlySet<Identity>>;
 
 /**
- * Collects the messages returned by ok polls. A key whose polls were all empty maps to an empty
- * set.
+ * Collects the messages returned by successful polls. A key whose polls were all empty maps to an
+ * empty set.
  */
 export function readByOk(operations: readonly LogOperation[]): MessageSets {
   const read = new Map<string, Set<Identity>>();
@@ -51,8 +51,8 @@ export function readByOk(operations: readonly LogOperation[]): MessageSets {
 }
 
 /**
- * Returns whether an operation's sends definitely took effect: it was ok, or indeterminate and
- * later polled.
+ * Returns whether an operation's sends definitely took effect: either it succeeded, or its outcome
+ * is unknown but a poll returned one of its messages.
  */
 export function mustHaveCommitted({ type, sent }: LogOperation, read: MessageSets): boolean {
   if (type !== "info") return type === "ok";

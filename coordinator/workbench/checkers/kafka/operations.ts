@@ -20,10 +20,16 @@ export interface KafkaRecord {
 export interface LogOperation {
   readonly process: number;
   readonly type: Completion;
-  /** History indexes. `completedAt` is Infinity if the operation never completed. */
+  /**
+   * Positions of the invocation and the completion in the history. `completedAt` is Infinity if the
+   * operation never completed.
+   */
   readonly invokedAt: number;
   readonly completedAt: number;
-  /** The index used in reports: the completion's, or the invocation's if there is no completion. */
+  /**
+   * History index shown in reports: that of the completion, or of the invocation if the operation
+   * never completed.
+   */
   readonly at: number;
   /** Messages by key, in operation order. A polled key may have an empty list. */
   readonly sent: ReadonlyMap<string, readonly KafkaRecord[]>;

@@ -13,7 +13,7 @@ import type { IndeterminateOperations } from "./indeterminate.ts";
 export class Candidates {
   readonly #machine: Machine;
   readonly #indeterminate: IndeterminateOperations;
-  /** Operation kinds by resulting state. */
+  /** Maps each state to the kinds of indeterminate operation that produce it. */
   readonly #byResultingState = new Map<number, number[]>();
 
   constructor(machine: Machine, indeterminate: IndeterminateOperations) {
@@ -25,8 +25,8 @@ export class Candidates {
   }
 
   /**
-   * Returns the sorted kinds invoked before `frontAt` that could enable one of the `waiting`
-   * actions.
+   * Returns the kinds of indeterminate operation that were invoked before `frontAt` and could make
+   * one of the `waiting` actions legal, in sorted order.
    */
   of(waiting: readonly number[], frontAt: number): number[] {
     const needed = new Set(waiting.map((action) => this.#machine.requiredState(action)));

@@ -7,7 +7,7 @@
  */
 import { Rows } from "./rows.ts";
 
-/** The empty usage: no indeterminate operation has been linearized. */
+/** Indicates that no indeterminate operation has been linearized yet. */
 export const NONE_USED = -1;
 
 /** An operation that may have happened at any time after its invocation, or never. */
@@ -46,7 +46,7 @@ export class IndeterminateOperations {
     return this.#operations[kind]![0]!.invokedAt;
   }
 
-  /** Returns the index of the last operation of `kind` that `usage` consumed. */
+  /** Returns the index of the last operation of `kind` among the used operations in `usage`. */
   lastUsed(usage: number, kind: number): number {
     return this.#operations[kind]![this.#times(usage, kind) - 1]!.index;
   }

@@ -14,12 +14,12 @@ import { formatOperation, type Nonlinearizable, reportOperation, buildReport } f
 import { type SearchResult, search, type SearchLimits } from "./search.ts";
 
 /**
- * Maximum configurations stored per key, at up to 100 bytes each. A valid history needs about one
- * per operation.
+ * Maximum number of search states (configurations) stored per key, at up to 100 bytes each. A valid
+ * history needs about one per operation.
  */
 const CONFIGURATIONS_MAX = 2_000_000;
 
-/** Maximum search steps per key, about ten seconds of work. */
+/** Maximum number of search steps per key, which take about ten seconds. */
 const STEPS_MAX = 200_000_000;
 
 export interface LinearizabilityOptions {
@@ -30,16 +30,20 @@ export interface LinearizabilityOptions {
    * @default false
    */
   readonly keyed?: boolean;
-  /** @default {@linkcode CONFIGURATIONS_MAX} and {@linkcode STEPS_MAX} */
+  /**
+   * Limits on the search for each key.
+   *
+   * @default {@linkcode CONFIGURATIONS_MAX} and {@linkcode STEPS_MAX}
+   */
   readonly limits?: Partial<SearchLimits>;
 }
 
 /** The result for one key. */
 export interface KeyResult {
-  /** Null when the history has no keys. */
+  /** The key that was checked, or null if the history has no keys. */
   readonly key: Json;
   readonly valid: Verdict;
-  /** Number of ok and indeterminate operations. Failed operations are excluded. */
+  /** Number of successful and indeterminate operations. Failed operations are excluded. */
   readonly operations: number;
   readonly configurations: number;
   readonly steps: number;

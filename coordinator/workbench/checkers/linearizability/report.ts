@@ -18,7 +18,7 @@ export interface ReportedOperation {
   /** The completion's value, or the argument if the operation is indeterminate. */
   readonly value: Json;
   readonly invokedAt: number;
-  /** Null for an indeterminate operation. */
+  /** History index of the completion, or null if the operation's outcome is unknown. */
   readonly completedAt: number | null;
 }
 
@@ -46,8 +46,8 @@ export interface Nonlinearizable {
    */
   readonly fitsAfter: ReportedOperation | null;
   /**
-   * The first such operation invoked after `operation` completed, which suggests a read from the
-   * future.
+   * The first operation that could produce the required state but was invoked after `operation`
+   * completed. This suggests that a value was read before it was written.
    */
   readonly fitsAfterLater: ReportedOperation | null;
   /** Concurrent operations that are not in the longest partial linearization. */

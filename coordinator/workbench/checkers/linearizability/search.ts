@@ -42,15 +42,25 @@ export interface SearchResult {
    * reached.
    */
   readonly kind: "linearized" | "stuck" | "configurations" | "steps" | "memory";
-  /** The full linearization, or the longest partial one at the furthest front. */
+  /**
+   * The full linearization if one was found, otherwise the longest partial one at the furthest
+   * point that the search reached.
+   */
   readonly longest: Linearization;
   /**
-   * The operation at the furthest front. If stuck, no linearization extends past its completion.
+   * The operation at which the search stopped making progress. If `kind` is `stuck`, no
+   * linearization extends past its completion.
    */
   readonly front: number | undefined;
-  /** Whether the search was exhaustive. It may stop early if the front is provably infeasible. */
+  /**
+   * Whether the search was exhaustive. It may stop early if an operation provably cannot be
+   * linearized.
+   */
   readonly isExhausted: boolean;
-  /** One partial linearization per possible state at the furthest front, up to `ENDS_MAX`. */
+  /**
+   * One partial linearization for each state that is possible at the furthest point reached, up to
+   * `ENDS_MAX`.
+   */
   readonly ends: readonly Linearization[];
   readonly configurations: number;
   /** Number of model transitions and configuration comparisons. */
@@ -60,15 +70,21 @@ export interface SearchResult {
 const ENDS_MAX = 8;
 
 /**
- * Steps (about 1 ms) spent collecting more states for the report once the front is known to be
- * infeasible.
+ * Number of extra search steps (about 1 ms) spent collecting states for the failure report once the
+ * history is known to be nonlinearizable.
  */
 const INFEASIBLE_STEPS = 50_000;
 
-/** Memory limit for configuration rows in 32-bit words (128 MiB). Rows grow with concurrency. */
+/**
+ * Memory limit for stored configurations, in 32-bit words (128 MiB). Higher concurrency makes each
+ * configuration larger.
+ */
 const WORDS_MAX = 2 ** 25;
 
-/** Column where a row's bitmask starts, after the front and the state. */
+/**
+ * Offset of the bitmask in an encoded configuration. The first two words hold the next operation to
+ * linearize and the model state.
+ */
 const MASK_AT = 2;
 
 const NONE = -1;
@@ -93,15 +109,24 @@ class Search {
   readonly #isReadOnly: Uint8Array;
   readonly #candidates: Candidates;
 
-  /** The current configuration: front, state and bitmask of linearized operations. */
+  /**
+   * The current configuration: the next operation to linearize (the front), the model state and a
+   * bitmask of linearized operations.
+   */
   readonly #row: Int32Array;
   #usage = NONE_USED;
   readonly #linearized: number[] = [];
 
-  /** Visited rows, and the most recent configuration for each row. */
+  /**
+   * The (front, state, bitmask) tuples visited so far, and the most recent configuration stored for
+   * each.
+   */
   readonly #rows: Rows;
   readonly #lastOfRow: number[] = [];
-  /** Parallel arrays indexed by configuration: row, usage, partial linearization and list links. */
+  /**
+   * Parallel arrays that store each configuration's index in `#rows`, the indeterminate operations
+   * it used, its partial linearization and its linked-list pointers.
+   */
   readonly #rowOf: number[] = [];
   readonly #usageOf: number[] = [];
   readonly #prefixOf: number[] = [];
@@ -112,20 +137,24 @@ class Search {
   #end = NONE;
 
   /**
-   * Per front: head and tail of its configuration list, and cursors for the two expansion passes.
+   * Configurations are kept in one linked list per front (the next operation to linearize). These
+   * arrays hold each list's head, its tail and a cursor for each of the two expansion passes.
    */
   readonly #first: Int32Array;
   readonly #last: Int32Array;
   readonly #tried: Int32Array;
   readonly #triedIndeterminate: Int32Array;
-  /** The furthest front reached so far, and the furthest that may still have untried steps. */
+  /**
+   * The furthest position in the history that the search has reached, and the furthest that may
+   * still have untried steps.
+   */
   #furthest = 0;
   #deepest = 0;
   #steps = 0;
   #stepsMax: number;
   /**
-   * Feasibility check state: last front checked, step count of the next check, front found
-   * infeasible.
+   * State of `#checkFeasibility`: the operation last checked, the step at which to check again, and
+   * the operation found to be infeasible, if any.
    */
   #checkedFront = NONE;
   #nextCheckStep = 0;
@@ -181,7 +210,10 @@ class Search {
     return this.#result(this.#kind);
   }
 
-  /** Checks whether the furthest front is provably infeasible, to avoid needless backtracking. */
+  /**
+   * Checks whether the operation that blocks the search can never be linearized, to avoid needless
+   * backtracking.
+   */
   #checkFeasibility(): void {
     if (this.#checkedFront === this.#furthest || this.#steps < this.#nextCheckStep) return;
     this.#checkedFront = this.#furthest;
@@ -198,7 +230,10 @@ class Search {
     return tried === NONE ? this.#first[front]! : this.#nextAtFront[tried]!;
   }
 
-  /** Expands a configuration by linearizing each pending operation other than the front. */
+  /**
+   * Expands a configuration by trying to linearize each pending operation except the one that
+   * completes first.
+   */
   #tryPending(from: number): void {
     for (let slot = 0; slot < this.#window.slots && this.#kind === undefined; slot++) {
       this.#load(from);
@@ -252,7 +287,10 @@ class Search {
     this.#window.moveTo(this.#row[0]!);
   }
 
-  /** Stores the current configuration, then keeps linearizing the front while it is legal. */
+  /**
+   * Stores the current configuration, then linearizes operations in completion order for as long as
+   * they are legal.
+   */
   #enter(from: number): void {
     let prefix = from;
     for (;;) {
@@ -275,7 +313,8 @@ class Search {
   }
 
   /**
-   * Linearizes all legal read-only operations and advances the front past linearized operations.
+   * Linearizes all legal read-only operations, then advances to the next operation that is not yet
+   * linearized.
    */
   #linearizeReads(): void {
     const { open, slots, ranks } = this.#window;

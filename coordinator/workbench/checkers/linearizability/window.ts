@@ -30,10 +30,16 @@ export class OperationWindow {
   readonly ranks: readonly number[];
   /** Peak number of concurrent operations. */
   readonly slots: number;
-  /** The rank of the operation in each slot, or {@linkcode NO_OPERATION}. */
+  /**
+   * The operation in each slot, identified by its position in completion order, or
+   * {@linkcode NO_OPERATION}.
+   */
   readonly open: Int32Array;
   readonly #slotOf: Int32Array;
-  /** Ranks in order of invocation, and how many of them were invoked before each rank completed. */
+  /**
+   * The operations in invocation order and, for each operation, how many had been invoked when it
+   * completed.
+   */
   readonly #arrivals: Int32Array;
   readonly #arrived: Int32Array;
   #front = 0;
@@ -67,7 +73,10 @@ export class OperationWindow {
     return this.#slotOf[rank]!;
   }
 
-  /** Makes `rank` the front; the cost is proportional to the distance. */
+  /**
+   * Moves the window to just before operation `rank` completes. The cost is proportional to the
+   * distance moved.
+   */
   moveTo(rank: number): void {
     while (this.#front < rank) {
       this.open[this.#slotOf[this.#front]!] = NO_OPERATION;

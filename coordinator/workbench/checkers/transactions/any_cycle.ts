@@ -66,7 +66,8 @@ function splitVertices(graph: Graph, allowed: number): Graph {
     const isOdd = vertex % 2;
     for (let e = graph.start[vertex >> 1]!; e < graph.start[(vertex >> 1) + 1]!; e++) {
       const target = graph.to[e]! * 2;
-      // An edge out of a hub inherits the relation of the edge into it.
+      // An edge that leaves a hub (a synthetic vertex) inherits the relation of the edge that
+      // entered it.
       const hub = graph.relations[e]! & HUB;
       add(target, (graph.relations[e]! & free) | (isOdd ? 0 : hub));
       add(target + 1, isOdd ? hub : graph.relations[e]! & anti);

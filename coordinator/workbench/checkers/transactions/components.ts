@@ -24,7 +24,7 @@ export class Workspace {
   }
 }
 
-/** Replaces a vertex's discovery time once its component is known. */
+/** Sentinel that replaces a vertex's discovery time once its component is known. */
 const DONE = 2 ** 31 - 1;
 
 /**

@@ -14,7 +14,10 @@ export type AntiDependencies = "none" | "one" | "apart" | "several";
 
 export interface CycleKind {
   readonly name: string;
-  /** Relations that may be used without limit. `antiDependencies` constrains the rest. */
+  /**
+   * Bitmask of the relations that may occur any number of times in the cycle. `antiDependencies`
+   * constrains the others.
+   */
   readonly free: number;
   /** Relation masks that must each match at least one edge. */
   readonly required: readonly number[];

@@ -33,7 +33,9 @@ interface Path {
   readonly length: number;
   /** Bitmask of the cycle kind's unmet requirements. */
   readonly unmet: number;
-  /** Anti-dependencies that the path still needs. */
+  /**
+   * Number of anti-dependency edges that the path still needs to form the requested kind of cycle.
+   */
   readonly rwNeeded: number;
   readonly rule: "free" | "spent" | "one" | "apart" | "just-taken";
 }

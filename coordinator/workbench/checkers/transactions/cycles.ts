@@ -20,13 +20,13 @@ import { StateSearch } from "./state_search.ts";
 import { indexHash } from "./visiting_order.ts";
 
 /**
- * Largest component for the path search. Larger components, and those with hubs, have too many
- * paths.
+ * Maximum component size for the search that enumerates paths. Larger components, and those with
+ * synthetic hub vertices, have too many paths.
  */
 const PATHWISE_MAX = 256;
 /**
- * Edge budgets per cycle kind for the path and state searches, a few seconds in total. Separate
- * budgets keep a frequent anomaly from hiding others.
+ * Maximum number of edges that each of the two search algorithms may follow per cycle kind, which
+ * takes a few seconds in total. Separate budgets keep a frequent anomaly from hiding others.
  */
 const PATHWISE_STEPS = 250_000;
 const STATEWISE_STEPS = 4_000_000;
@@ -66,7 +66,7 @@ export function namedCycles(
   return found;
 }
 
-/** State that the searches of all components share. */
+/** State shared by the cycle searches across all components. */
 class Searches {
   readonly workspace = new Workspace();
   readonly #states = new StateSearch();
@@ -97,7 +97,10 @@ class Searches {
     return this.#states.find(graph, kind, states);
   }
 
-  /** Kinds that cannot exist because a model that forbids them may still hold. */
+  /**
+   * Returns the cycle kinds that need no search, because they are forbidden by a model that is not
+   * violated.
+   */
   impossibleGiven(violated: ReadonlySet<ConsistencyModel>): ReadonlySet<string> {
     const satisfied = ACYCLIC.map(({ model }) => model).filter((model) => !violated.has(model));
     const name = satisfied.join(" ");

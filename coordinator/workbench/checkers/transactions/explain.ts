@@ -16,7 +16,7 @@ import type { Transactions } from "./transactions.ts";
  */
 export interface Reason {
   readonly key: Json;
-  /** null is the initial state. */
+  /** The value that the source transaction read or wrote, or null for the key's initial state. */
   readonly value: Json;
   readonly next?: Json;
   /** Whether the source transaction wrote the value rather than read it. */
@@ -28,7 +28,10 @@ export interface Reason {
 /** Finds the evidence for an existing data dependency. */
 export type FindReason = (from: number, to: number, relation: number) => Reason | undefined;
 
-/** A workload's verb for writes, such as "appended", and its evidence lookup. */
+/**
+ * Workload-specific parts of an explanation: the verb for a write, such as "appended", and a
+ * function that finds the evidence for an edge.
+ */
 export interface Explainer {
   readonly wrote: string;
   readonly find: FindReason;

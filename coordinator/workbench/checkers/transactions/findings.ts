@@ -10,13 +10,17 @@ import type { ConsistencyModel } from "./models.ts";
 import { ACYCLIC } from "./cycle_kinds.ts";
 import type { Transactions } from "./transactions.ts";
 
-/** Maximum cases listed per anomaly. All are counted. */
+/** Maximum number of examples listed per anomaly. Further occurrences are only counted. */
 const CASES_MAX = 16;
 
 export interface TransactionCheckOptions {
   /** Consistency models to check. @default ["strict-serializable"] */
   readonly models?: readonly ConsistencyModel[];
-  /** @default "compat" */
+  /**
+   * Whether to match Maelstrom (`compat`) or run additional checks (`strict`).
+   *
+   * @default "compat"
+   */
   readonly mode?: CheckMode;
 }
 
@@ -25,7 +29,10 @@ export interface InvolvedTransaction {
   readonly transaction: number;
   readonly process: number;
   readonly type: "ok" | "fail" | "info";
-  /** History indexes. `completedAt` is null if the transaction never completed. */
+  /**
+   * Positions of the invocation and the completion in the history. `completedAt` is null if the
+   * transaction never completed.
+   */
   readonly invokedAt: number;
   readonly completedAt: number | null;
   readonly value: Json;
@@ -64,7 +71,7 @@ export interface TransactionsResult {
   readonly alsoNot: readonly ConsistencyModel[];
 }
 
-/** A case with the indexes of its transactions. */
+/** An occurrence of an anomaly that refers to its transactions by index. */
 export type AnomalyDraft = Omit<AnomalyCase, "transactions"> & {
   readonly transactions: readonly number[];
 };
@@ -78,7 +85,10 @@ export class AnomalyFindings {
     this.#transactions = transactions;
   }
 
-  /** Counts a case. `draft` is called only if the case will be listed. */
+  /**
+   * Counts one occurrence of an anomaly. `draft` is called only if the occurrence will be listed as
+   * an example.
+   */
   add(anomaly: string, draft: () => AnomalyDraft): void {
     this.#counts.set(anomaly, (this.#counts.get(anomaly) ?? 0) + 1);
     const cases = this.#cases.get(anomaly) ?? [];

@@ -30,8 +30,9 @@ const INSERTION_SORT_MAX = 32;
 const RELATIONS_END = 128;
 
 /**
- * All-to-all edge sets larger than this are routed through hubs. Otherwise a system that serves
- * every read from the same stale state would produce a quadratic graph.
+ * All-to-all edge sets larger than this are routed through synthetic hub vertices. Otherwise, a
+ * system that serves every read from the same stale state would produce a quadratic number of
+ * edges.
  */
 const ALL_TO_ALL_MAX = 4096;
 

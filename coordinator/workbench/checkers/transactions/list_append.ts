@@ -75,9 +75,12 @@ const PRECEDENCE = [WW, WR, RW, REALTIME, PROCESS] as const;
  * Version order lookups. A state is a version number, or `initial + key` for a key's initial state.
  */
 interface Links {
-  /** The state before an append. */
+  /** Returns the state of the list before an append. */
   readonly before: (micro: number) => number;
-  /** The state that a read returned; {@linkcode NO_INDEX} when no append follows it. */
+  /**
+   * Returns the state that a read observed, or {@linkcode NO_INDEX} if no append follows that
+   * state.
+   */
   readonly seen: (micro: number) => number;
   readonly initial: number;
   readonly writerOf: (state: number) => number;
@@ -157,8 +160,8 @@ function createReasonFinder(
 }
 
 /**
- * Numbers read results, so that two reads share a number exactly if they returned equal lists for
- * the same key.
+ * Assigns an ID to each read result. Two reads share an ID if and only if they returned equal lists
+ * for the same key.
  */
 function readStates(
   { key, keys, lists }: Transactions,

@@ -16,7 +16,10 @@ export const NULL_READ = -1;
 export const INCOMPATIBLE_READ = -2;
 
 export interface ListOrders {
-  /** The longest read of each key by an ok transaction; empty when there is none. */
+  /**
+   * For each key, the longest list that a successful transaction read, or an empty list if there is
+   * none.
+   */
   readonly longest: readonly (readonly Json[])[];
   /** Each key's longest read as deduplicated version numbers. */
   readonly read: readonly (readonly number[])[];
@@ -28,8 +31,8 @@ export interface ListOrders {
   /** The index of a version in `order`; {@linkcode NO_INDEX} when it is not there. */
   readonly rank: Int32Array;
   /**
-   * Per ok read, its length as a prefix of the longest read, {@linkcode NULL_READ} or
-   * {@linkcode INCOMPATIBLE_READ}.
+   * For each successful read, its length if it is a prefix of the key's longest read. Otherwise
+   * {@linkcode NULL_READ} or {@linkcode INCOMPATIBLE_READ}.
    */
   readonly prefix: Int32Array;
 }

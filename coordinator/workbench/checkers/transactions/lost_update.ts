@@ -64,5 +64,5 @@ export function findLostUpdates(
   }
 }
 
-/** Maximum transactions listed per case. */
+/** Maximum number of transactions listed for each lost update. */
 const SHOWN_MAX = 8;

@@ -64,7 +64,7 @@ const IMPLIES = {
   "read-your-writes": [],
 } as const;
 
-/** A consistency model by its most common name. */
+/** The canonical name of a consistency model. */
 export type ConsistencyModel = keyof typeof IMPLIES;
 
 /** Alternative model names, mostly Adya's isolation levels. */

@@ -16,8 +16,9 @@ import { NO_INDEX, OK } from "./transactions.ts";
 import type { Transactions } from "./transactions.ts";
 
 /**
- * Number of writes examined on each side of a value's first completed access. More clients rarely
- * write one key concurrently, and the limit cannot hide a single-key stale read.
+ * Number of writes examined before and after a value's first completed access. It is rare for more
+ * clients than this to write one key concurrently, and the limit cannot hide a stale read of a
+ * single key.
  */
 const NEARBY_WRITES = 16;
 
@@ -27,7 +28,7 @@ interface Span {
   readonly writer: number;
   readonly writtenFrom: number;
   /**
-   * The first transaction to complete that accessed the value, or {@linkcode NO_INDEX} if none
+   * The earliest-completing transaction that accessed the value, or {@linkcode NO_INDEX} if none
    * completed.
    */
   readonly firstDone: number;

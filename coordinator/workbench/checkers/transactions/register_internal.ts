@@ -21,7 +21,8 @@ export function checkRegisterInternal(
   findings: AnomalyFindings,
 ): void {
   const { count, outcome, start, writes, key, version, versions, keys } = transactions;
-  // Per key: the last transaction to access it and the version seen, then the same for writes only.
+  // For each key, track the last transaction that accessed it and the version it saw. A second pair
+  // of arrays tracks only writes.
   const accessedBy = new Int32Array(keys.length).fill(-1);
   const lastSeen = new Int32Array(keys.length);
   const writtenBy = new Int32Array(keys.length).fill(-1);

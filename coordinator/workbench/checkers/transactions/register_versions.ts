@@ -22,7 +22,10 @@ export interface KeyAccess {
   readonly written: number;
 }
 
-/** Returns the external reads and writes of transaction `t`. Reads are ignored unless it is ok. */
+/**
+ * Returns the externally visible reads and writes of transaction `t`. Reads are ignored unless the
+ * transaction succeeded.
+ */
 export function externalAccesses(
   { start, writes, key, version, outcome }: Transactions,
   t: number,

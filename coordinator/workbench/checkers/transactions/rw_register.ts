@@ -140,7 +140,7 @@ function addEdges(
 ): (before: number, after: number) => boolean {
   writers.join(readers, (before, after) => {
     edges.addAll(before, after, WR);
-    // A transaction that reads what it writes later depends on itself.
+    // A transaction that reads a value before writing that same value depends on itself.
     for (const by of before) if (after.includes(by)) edges.add(by, by, WR);
   });
   initialReaders.join(keyWriters, (before, after) => edges.addAll(before, after, RW));

@@ -11,7 +11,10 @@ import type { CycleKind } from "./cycle_kinds.ts";
 import { HUB, RW, antiRelations } from "./graph.ts";
 import type { Graph } from "./graph.ts";
 
-/** Anti-dependencies so far (0, 1, 2 or more), and whether the last edge was one. */
+/**
+ * Number of states needed to track a path's anti-dependencies: their count (0, 1 or more), combined
+ * with whether the last edge was an anti-dependency.
+ */
 const TAKEN_STATES = 6;
 const UNSEEN = -1;
 const START = -2;

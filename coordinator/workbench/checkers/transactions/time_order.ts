@@ -8,7 +8,7 @@ import type { Edges } from "./graph.ts";
 import { OK } from "./transactions.ts";
 import type { Transactions } from "./transactions.ts";
 
-/** Adds an edge from each ok transaction of a process to the next. */
+/** Adds an edge from each successful transaction to the next one in the same process. */
 export function addProcessOrder({ count, outcome, operations }: Transactions, edges: Edges): void {
   const last = new Map<number, number>();
   for (let t = 0; t < count; t++) {

@@ -69,7 +69,10 @@ export class VersionTable {
   }
 }
 
-/** Returns a Map key that is equal exactly for values with the same JSON. */
+/**
+ * Returns a Map key for a value. Two values get the same key if and only if they serialize to the
+ * same JSON.
+ */
 export function identity(value: Json): null | boolean | JsonNumber | string {
   if (typeof value === "object" && value !== null) return `\0${stringifyJson(value)}`;
   return typeof value === "string" && value.startsWith("\0") ? `\0${stringifyJson(value)}` : value;
@@ -148,7 +151,7 @@ function writersOf(
   table: Pick<Transactions, "count" | "start" | "writes" | "key" | "keys" | "version" | "versions">,
 ): Pick<Transactions, "writer" | "overwritten" | "writtenTwice"> {
   const { count, start, writes, key, keys, version, versions } = table;
-  // The last writer of each key, and its version.
+  // The last transaction to write each key, and the version it wrote.
   const lastWriter = new Int32Array(keys.length).fill(NO_INDEX);
   const lastVersion = new Int32Array(keys.length);
   const writer = new Int32Array(versions.count).fill(NO_INDEX);
@@ -173,7 +176,10 @@ function isList(value: Json): value is readonly Json[] {
   return Array.isArray(value);
 }
 
-/** Returns the micro-operations of an ok completion, or otherwise those of the invocation. */
+/**
+ * Returns the micro-operations from the response if the transaction succeeded, otherwise from the
+ * request.
+ */
 function microsOf(operation: Operation): readonly Json[] {
   const value = operation.type === "ok" ? operation.value : operation.argument;
   if (!isList(value))

@@ -15,7 +15,10 @@ const BITS_PER_LEVEL = 5;
 const SLOTS = 1 << BITS_PER_LEVEL;
 const HASH_BITS = 32;
 
-/** Returns `items` in Bifurcan's iteration order. `hashOf` must return an {@linkcode indexHash}. */
+/**
+ * Returns `items` in the iteration order of Bifurcan, the collections library that Elle uses.
+ * `hashOf` must return an {@linkcode indexHash}.
+ */
 export function trieOrder<T>(items: readonly T[], hashOf: (item: T) => number, shift = 0): T[] {
   if (items.length < 2 || shift >= HASH_BITS) return [...items];
   const slots: T[][] = Array.from({ length: SLOTS }, () => []);
@@ -34,7 +37,7 @@ export function indexHash(index: number): number {
   return upper ^ (upper >>> 7) ^ (upper >>> 4);
 }
 
-/** Sorts lists like a Clojure set. */
+/** Sorts lists into the order in which a Clojure set would iterate over them. */
 export function setOrder(lists: readonly (readonly Json[])[]): (readonly Json[])[] {
   const hashed = lists.map((list) => ({ list, hash: listHash(list) }));
   return hashed.toSorted((a, b) => compareSlots(a.hash, b.hash)).map(({ list }) => list);

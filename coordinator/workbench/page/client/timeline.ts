@@ -8,7 +8,7 @@ import type { RunFacts } from "../../../ui/web/client/run.ts";
 import type { OperationRow } from "./operation_row.ts";
 import { drawTimes, LEFT, type Sheet, TOP, xOf } from "../../../ui/web/client/stage.ts";
 
-const ROW = 16;
+const ROW_HEIGHT = 16;
 const ROWS_MAX = 1000;
 /** Minimum bar width for drawing a label. */
 const TEXT_PIXELS = 40;
@@ -25,7 +25,7 @@ export interface Bar {
 
 export interface Timeline {
   readonly bars: readonly Bar[];
-  /** The processes of each row. */
+  /** IDs of the client processes shown in each row of the timeline. */
   readonly rows: readonly (readonly number[])[];
 }
 
@@ -63,7 +63,7 @@ export function timelineOf(operations: readonly OperationRow[], endS: number): T
 }
 
 export function timelineHeight({ rows }: Timeline): number {
-  return TOP + ROW * Math.max(1, rows.length);
+  return TOP + ROW_HEIGHT * Math.max(1, rows.length);
 }
 
 export function drawTimeline(
@@ -77,23 +77,23 @@ export function drawTimeline(
   context.fillStyle = color("ink");
   for (const [i, clients] of rows.entries()) {
     const more = clients.length > 1 ? ` +${clients.length - 1}` : "";
-    context.fillText(`${clients[0]}${more}`, 4, TOP + (i + 0.5) * ROW, LEFT - 10);
+    context.fillText(`${clients[0]}${more}`, 4, TOP + (i + 0.5) * ROW_HEIGHT, LEFT - 10);
   }
   for (const bar of bars) {
     if (bar.toS < view.fromS || bar.fromS > view.toS) continue;
     const [, , f, type, , completedUs, argument, value] = bar.operation;
     const from = Math.max(LEFT, xOf(bar.fromS, sheet));
     const barWidth = Math.max(BAR_PIXELS, Math.min(width, xOf(bar.toS, sheet)) - from);
-    const y = TOP + bar.row * ROW + 2;
+    const y = TOP + bar.row * ROW_HEIGHT + 2;
     context.fillStyle = color(type);
-    // Draw incomplete operations translucent, because their end time is unknown.
+    // Make incomplete operations translucent, because their end time is unknown.
     context.globalAlpha = completedUs < 0 ? 0.35 : 1;
-    context.fillRect(from, y, barWidth, ROW - 4);
+    context.fillRect(from, y, barWidth, ROW_HEIGHT - 4);
     context.globalAlpha = 1;
     if (marked.has(bar)) {
       context.strokeStyle = color("accent");
       context.lineWidth = 2;
-      context.strokeRect(from, y, barWidth, ROW - 4);
+      context.strokeRect(from, y, barWidth, ROW_HEIGHT - 4);
     }
     if (barWidth < TEXT_PIXELS) continue;
     context.fillStyle = color("on-bar");
@@ -103,7 +103,7 @@ export function drawTimeline(
 
 /** Returns the topmost bar at a point. */
 export function barAt({ bars }: Timeline, x: number, y: number, sheet: Sheet): Bar | undefined {
-  const row = Math.floor((y - TOP) / ROW);
+  const row = Math.floor((y - TOP) / ROW_HEIGHT);
   return bars.findLast((bar) => {
     if (bar.row !== row) return false;
     const from = xOf(bar.fromS, sheet) - BAR_PIXELS;

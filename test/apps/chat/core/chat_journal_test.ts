@@ -8,8 +8,8 @@ import type { ChatEvent } from "../../../../apps/chat/core/event.ts";
 import { tempDirectory } from "../../../support/hearsay.ts";
 
 /**
- * Golden journal in the first format. Never regenerate it; add a sibling directory for each new
- * format.
+ * Golden journal in the original file format. Never regenerate it; add a sibling directory for each
+ * new format.
  */
 const FIRST = join(import.meta.dirname, "golden/first");
 
@@ -48,7 +48,7 @@ it("returns all events in order after reopening", async () => {
   await journal.close();
 });
 
-it("reads and appends to a journal in the first format", async () => {
+it("reads and appends to a journal in the original file format", async () => {
   const directory = tempDirectory();
   cpSync(FIRST, directory, { recursive: true });
   expect([...readJournal(directory)]).toEqual(EVENTS);
@@ -56,10 +56,10 @@ it("reads and appends to a journal in the first format", async () => {
   expect([...readJournal(directory)]).toEqual([...EVENTS, ...EVENTS]);
 });
 
-it("writes journals that are compatible with the first format", async () => {
+it("writes journals that are compatible with the original file format", async () => {
   const directory = tempDirectory();
   await write(directory);
-  // The first version discards the 8-byte trailer as a torn tail.
+  // Ignore the 8-byte trailer, which readers of the original format discard as an incomplete write.
   expect(readFileSync(join(directory, "chat")).subarray(0, -8)).toEqual(
     readFileSync(join(FIRST, "chat")),
   );

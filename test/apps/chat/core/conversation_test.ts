@@ -85,7 +85,7 @@ describe.each(seeds(20, 500))("Conversation (seed %s)", (seed) => {
     expect(early).toEqual([]);
   });
 
-  it("reports exactly the referenced but unreceived events as gaps", () => {
+  it("reports an event as missing only if it was referenced but not received", () => {
     const received = shuffled(all, random).slice(0, 30);
     const known = new Set<string>();
     for (const event of received) {
@@ -118,7 +118,7 @@ describe("Conversation with a malicious author", () => {
     expect(sent).toMatchObject([{ orderMs: 1000, seen: {} }]);
   });
 
-  it("ignores implausibly high sequence numbers when computing gaps and dependencies", () => {
+  it("ignores implausibly high sequence numbers when computing missing events and dependencies", () => {
     const sent: ChatEvent[] = [];
     const [ann, bob] = [writer("ann", sent), writer("bob", sent)];
     ann.execute({ kind: "join", name: "ann" });
@@ -142,7 +142,7 @@ describe("Conversation with a malicious author", () => {
 describe("Conversation", () => {
   const all = generateEvents("x", 20);
 
-  it("detects gaps from the holdings that peers report in probes", () => {
+  it("detects missing events from the event summaries that peers send", () => {
     const conversation = conversationOf(all.slice(0, 3));
     expect(conversation.gaps).toEqual([]);
     conversation.recordHoldings("ann", new Map([[authorHash("ann.1"), { upTo: 2, last: 3 }]]));
@@ -161,7 +161,7 @@ describe("Conversation", () => {
     expect(conversation.missingAt("ann", false)).toEqual([{ author: "bob.1", from: 2, to: last }]);
   });
 
-  it("treats new events as provisional until the quiet period ends", () => {
+  it("treats recently received events as provisional and later as stable", () => {
     const conversation = conversationOf(all.slice(0, -1));
     expect(conversation.stableCount(QUIET_MS)).toBe(19);
     conversation.receive(all.at(-1)!, QUIET_MS);
@@ -169,7 +169,7 @@ describe("Conversation", () => {
     expect(conversation.stableCount(2 * QUIET_MS)).toBe(20);
   });
 
-  it("gives a name to its first claimant and adds a key suffix for later ones", () => {
+  it("gives a name to the first participant who uses it and adds a suffix for later ones", () => {
     const events: ChatEvent[] = [];
     for (const id of ["k1", "k2", "k3"])
       writer(id, events).execute({ kind: "join", name: "alice" });
@@ -178,7 +178,7 @@ describe("Conversation", () => {
     expect(labels.sort()).toEqual(["alice", "alice#k2", "alice#k3"]);
   });
 
-  it("keeps a name reserved after its first claimant is renamed", () => {
+  it("keeps a name reserved after its owner switches to another name", () => {
     const events: ChatEvent[] = [];
     const [alice, other] = [writer("k1", events), writer("k2", events)];
     alice.execute({ kind: "join", name: "alice" });

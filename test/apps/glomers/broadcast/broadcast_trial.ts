@@ -17,7 +17,7 @@ export type Plan = Partial<TestPlan>;
 /** 10% loss and 10% duplication. */
 export const BAD_LINKS: Plan = { faults: badLinks(0.1, 0.1) };
 
-/** Enables these faults at an interval suited to short runs. */
+/** Returns test settings that inject the given faults at an interval suited to short runs. */
 export function withFaults(...faults: TestPlan["nemesis"]["faults"]): Plan {
   return { nemesis: { faults, intervalMs: 1500 } };
 }

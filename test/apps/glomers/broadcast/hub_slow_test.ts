@@ -19,7 +19,7 @@ import {
 import { withoutDisk } from "../disks.ts";
 import { runs } from "../../../support/runs.ts";
 
-/** A cluster small enough to run many seeds and for faults to hit the hub often. */
+/** The cluster is small so that many seeds can be run and faults often hit the hub. */
 const SMALL: Plan = { nodes: names(9), rate: 40, timeLimitMs: 5000, args: ["--epoch-ms=200"] };
 
 const SCENARIOS: readonly (readonly [label: string, plan: Plan])[] = [
@@ -54,7 +54,10 @@ function secondNode(args: readonly string[]): NodeHarness {
   return node;
 }
 
-/** Simulates warm-up by delaying gather messages by up to 60 ms during the first four seconds. */
+/**
+ * Simulates a slow start by delaying batches to the hub by up to 60 ms during the first four
+ * seconds.
+ */
 function warmingUp(node: Node): void {
   const on = node.on.bind(node);
   const late: Node["on"] = (type, handler) =>
@@ -75,7 +78,7 @@ describe("hub broadcast", () => {
   });
 
   it.each(KILL_SCENARIOS)(
-    "without a disk, loses only recent writes to killed nodes under %s",
+    "loses only writes that a killed node had recently accepted, with no disk and %s",
     async (_, plan) => {
       for (let seed = 1; seed <= runs(3, 20); seed++) {
         const tested = await trial(withoutDisk(program), { ...SMALL, ...plan, seed: String(seed) });
@@ -85,8 +88,8 @@ describe("hub broadcast", () => {
         for (const { node, atMs } of lostWrites(tested)) {
           const end = kills.find(({ atNs, nodes }) => atNs / 1e6 >= atMs && nodes!.includes(node));
           expect(end, `seed ${seed}: ${node} at ${atMs}`).toBeDefined();
-          // On reliable links, the loss window is one epoch at the node plus one at the hub, which
-          // may also be killed.
+          // On reliable links, a write is at risk for one epoch at the node and one more at the
+          // hub, which may also be killed.
           if (plan.faults === undefined) expect(end!.atNs / 1e6 - atMs).toBeLessThan(2000);
         }
       }
@@ -117,17 +120,20 @@ describe("hub broadcast", () => {
       "servers.msgs-per-op<=0.98,p50<400,max<600",
     ],
     ["3e", ["--epoch-ms=1600"], "servers.msgs-per-op<=0.32,p50<1000,max<2000"],
-  ])("meets the targets of %s and then stops sending", async (_, args, expected) => {
-    for (let seed = 1; seed <= runs(1, 2); seed++) {
-      const plan = { args, expectations: parseExpectations(expected), seed: String(seed) };
-      const { outcome, lastServerMs } = await trial(program, plan);
-      expect({ seed, problems: outcome.problems }).toEqual({ seed, problems: [] });
-      expect(outcome.valid).toBe(true);
-      expect(lastServerMs).toBeLessThan(26_000);
-    }
-  });
+  ])(
+    "meets the performance targets of challenge %s and then stops sending",
+    async (_, args, expected) => {
+      for (let seed = 1; seed <= runs(1, 2); seed++) {
+        const plan = { args, expectations: parseExpectations(expected), seed: String(seed) };
+        const { outcome, lastServerMs } = await trial(program, plan);
+        expect({ seed, problems: outcome.problems }).toEqual({ seed, problems: [] });
+        expect(outcome.valid).toBe(true);
+        expect(lastServerMs).toBeLessThan(26_000);
+      }
+    },
+  );
 
-  it("meets the 3e targets when batches reach the hub late during warm-up", async () => {
+  it("meets the targets of challenge 3e when batches reach the hub late during warm-up", async () => {
     const expectations = parseExpectations("servers.msgs-per-op<=0.32,p50<1000,max<2000");
     const args = ["--epoch-ms=1700", "--slack-ms=20"];
     const plan = { args, expectations, delivery: "maelstrom" as const };
@@ -135,7 +141,7 @@ describe("hub broadcast", () => {
     expect(outcome.problems).toEqual([]);
   });
 
-  it("sends at most two extra scatters for batches that just miss a long epoch", async () => {
+  it("sends at most two extra broadcasts for batches that arrive just after a long epoch ends", async () => {
     const node = readyNode(program, { args: ["--epoch-ms=2000"] });
     const waits: number[] = [];
     for (let epoch = 1; epoch <= 3; epoch++) {

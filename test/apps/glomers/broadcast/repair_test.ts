@@ -74,7 +74,7 @@ describe("Repairs", () => {
     expect(a.sent).toEqual([]);
   });
 
-  it("uses one message for a digest and two for a session when replicas already match", () => {
+  it("needs one message to compare digests and two for a sync session when replicas already match", () => {
     const [a, b] = [side("a", numbers(0, 50)), side("b", numbers(0, 50))];
     a.repairs.sendDigest("b", 0);
     expect(exchange(a, b, 0)).toBe(1);
@@ -127,7 +127,7 @@ describe("Repairs", () => {
     a.repairs.sweep(0);
     b.repairs.receive("a", a.sent.shift()!, 10);
     a.repairs.receive("b", b.sent.shift()!, 20);
-    // Drop a's reply.
+    // Drop the reply from node a.
     a.sent.length = 0;
     a.repairs.sweep(149);
     expect(a.sent).toEqual([]);
@@ -141,7 +141,7 @@ describe("Repairs", () => {
     expect(a.repairs.isInSync("b")).toBe(true);
   });
 
-  it("caps a full transfer to the newest elements and syncs the rest later", () => {
+  it("sends the newest elements first when they do not all fit in one message, and syncs the rest later", () => {
     const [a, b] = [side("a", numbers(0, 200).map(long)), side("b", [])];
     a.repairs.begin("b", 0, Infinity);
     a.repairs.sweep(0);

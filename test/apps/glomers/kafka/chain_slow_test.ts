@@ -90,7 +90,7 @@ describe("ChainReplica", () => {
     }
   });
 
-  it("reads ahead in parallel to catch up with a long chain", async () => {
+  it("reads several blocks in parallel when it is far behind", async () => {
     let [reads, inFlight, inFlightMax] = [0, 0, 0];
     const store = unreliable(() => 1);
     const writer = createReplica(store, "n0");
@@ -134,7 +134,7 @@ describe("Kafka on lin-kv", () => {
       }
   });
 
-  it("batches the requests of each period into one block", async () => {
+  it("writes all requests from one batching interval to the store as a single block", async () => {
     expect(await messagesPerOperation("0")).toBeGreaterThan(3);
     expect(await messagesPerOperation("10")).toBeLessThan(1.5);
   });

@@ -20,12 +20,12 @@ function openLanes(disk: MemoryDisk): { lanes: LaneLog; journal: LaneJournal } {
   return { lanes, journal: new LaneJournal(disk, lanes) };
 }
 
-/** All entries of both lanes. */
+/** Returns all entries in the logs of both nodes. */
 function entriesOf(lanes: LaneLog): unknown[] {
   return [0, 1].map((lane) => lanes.batch(lane, 0, Infinity).entries);
 }
 
-/** Saves two local entries and one remote entry, then adds one unsaved entry to each lane. */
+/** Saves two local entries and one remote entry, then adds one unsaved entry to each node's log. */
 function partlySaved(): { disk: MemoryDisk; saved: unknown } {
   const disk = new MemoryDisk();
   const { lanes, journal } = openLanes(disk);

@@ -1,6 +1,6 @@
 /**
- * Tests that lanes produce one append-only order on every node despite network faults, and that
- * idle links send nothing.
+ * Tests that per-node logs (lanes) merge into the same append-only order on every node despite
+ * network faults, and that idle links send nothing.
  */
 import { describe, expect, it } from "vitest";
 
@@ -69,7 +69,7 @@ describe("LaneLog", () => {
     [3, false],
     [4, true],
   ])(
-    "converges to one order on %i nodes under random faults (replicated only: %s)",
+    "orders records identically on %i nodes under random faults (replicatedOnly: %s)",
     (size, replicatedOnly) => {
       for (let seed = 0; seed < runs(10, 40); seed++) {
         const { cluster, sent, committed } = runRandomSchedule(`${seed}`, size, replicatedOnly);
@@ -88,7 +88,7 @@ describe("LaneLog", () => {
     },
   );
 
-  it("assigns unique offsets that increase within each lane", () => {
+  it("assigns offsets that are unique across nodes and increasing on each node", () => {
     const { sent } = runRandomSchedule("offsets", 3, false);
     expect(new Set(sent.map(({ offset }) => offset)).size).toBe(sent.length);
     for (let node = 0; node < 3; node++) {
@@ -97,13 +97,13 @@ describe("LaneLog", () => {
     }
   });
 
-  it("hides an entry until every node has promised its slot", () => {
+  it("hides an entry until every node's watermark has reached it", () => {
     const cluster = new LaneCluster({ size: 3 });
     cluster.lanes[0]!.send("a", 1);
     const batch = cluster.lanes[0]!.batch(0, 0, 10);
     cluster.lanes[1]!.merge(0, batch);
     expect([0, 1, 2].map((node) => cluster.visible(node, "a").length)).toEqual([0, 0, 0]);
-    // Node 1 has received the entry and promises its slot, but node 2 has not yet.
+    // Node 1 has received the entry and advanced its watermark, but node 2 has not.
     cluster.lanes[0]!.merge(1, cluster.lanes[1]!.batch(1, 0, 10));
     expect(cluster.visible(0, "a")).toEqual([]);
     cluster.lanes[2]!.merge(0, batch);
@@ -111,7 +111,7 @@ describe("LaneLog", () => {
     expect(cluster.visible(0, "a")).toEqual([[3, 1]]);
   });
 
-  it("exposes local records and commits only after full replication when configured to", () => {
+  it("with replicatedOnly, hides local records and commits until all nodes have them", () => {
     const lanes = new LaneLog(2, 0, true);
     lanes.complete(false);
     const offset = lanes.send("a", 1);
@@ -128,7 +128,7 @@ describe("LaneLog", () => {
     expect(lanes.isCommitted("a", offset)).toBe(true);
   });
 
-  it("rejects a batch after a gap and ignores duplicate entries", () => {
+  it("rejects a batch if earlier entries are missing, and ignores duplicate entries", () => {
     const [from, to] = [new LaneLog(2, 0, false), new LaneLog(2, 1, false)];
     from.complete(false);
     for (let n = 0; n < 5; n++) from.send("a", n);
@@ -140,7 +140,7 @@ describe("LaneLog", () => {
     expect(to.batch(0, 0, 10)).toEqual(from.batch(0, 0, 10));
   });
 
-  it("limits a partial batch's promise to the entries it contains", () => {
+  it("does not advance the watermark past entries that were left out of a batch", () => {
     const [from, to] = [new LaneLog(2, 0, false), new LaneLog(2, 1, false)];
     from.complete(false);
     to.complete(false);
@@ -151,7 +151,7 @@ describe("LaneLog", () => {
     expect(to.promiseOf(0)).toBe(5);
   });
 
-  it("skips past possibly lost offsets after a restart", () => {
+  it("after a restart, skips offsets that may have been assigned to lost records", () => {
     const [old, other, restarted] = [0, 1, 0].map((lane) => new LaneLog(2, lane, false));
     old!.complete(false);
     other!.complete(false);
@@ -160,7 +160,7 @@ describe("LaneLog", () => {
     const forgotten = old!.send("a", "forgotten");
     other!.send("a", "from the peer");
     for (const lane of [1, 0]) restarted!.merge(lane, other!.batch(lane, 0, 10));
-    // Until recovery completes, the node only repeats its earlier promise.
+    // Until recovery completes, the node does not advance its watermark.
     expect(restarted!.batch(0, 0, 10)).toEqual(other!.batch(0, 0, 10));
     restarted!.complete(true);
     const next = restarted!.send("a", "new");
@@ -176,7 +176,7 @@ describe("LaneLog", () => {
 });
 
 describe("LaneLink", () => {
-  it("sends at most one message per period and none when idle", () => {
+  it("sends at most one message per batching interval and none when idle", () => {
     const cluster = new LaneCluster({ size: 2, periodMs: 50 });
     for (; cluster.nowMs < 1000; cluster.nowMs += 1) {
       for (const lanes of cluster.lanes) lanes.send("a", cluster.nowMs);
@@ -241,7 +241,7 @@ describe("LaneLink", () => {
     expect(cluster.nowMs).toBe(0);
   });
 
-  it("completes a sync request only with the final batch", () => {
+  it("completes a sync request only when the last batch of entries arrives", () => {
     const cluster = new LaneCluster({ size: 2 });
     for (let n = 0; n < 1.5 * BATCH_ENTRIES_MAX; n++) cluster.lanes[1]!.send("a", n);
     const link = cluster.links[0]![1]!;
@@ -255,7 +255,7 @@ describe("LaneLink", () => {
     expect(cluster.lanes[0]!.lengthOf(1)).toBe(1.5 * BATCH_ENTRIES_MAX);
   });
 
-  it("does not resend an unchanged promise during recovery", () => {
+  it("does not resend an unchanged watermark during recovery", () => {
     const lanes = new LaneLog(3, 0, false);
     const link = new LaneLink({ lanes, local: 0, remote: 1, periodMs: 0 });
     lanes.merge(1, { base: 0, entries: [["r", 5, "a", 1]], promise: 5, isWhole: true });

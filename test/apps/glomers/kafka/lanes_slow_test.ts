@@ -131,7 +131,10 @@ describe("kafka-lanes workload", () => {
 
 const EMPTY_BATCH = { base: 0, entries: [], promise: 0, isWhole: true };
 
-/** Creates one node of a pair. `join` delivers the peer's response to its recovery pull. */
+/**
+ * Creates one node of a two-node cluster. `join` delivers the peer's response to the node's
+ * recovery request.
+ */
 function oneOfTwo(...args: string[]): {
   driven: NodeHarness;
   join: (body: object) => Promise<void>;
@@ -154,7 +157,7 @@ function oneOfTwo(...args: string[]): {
 const SEND: Body = { type: "send", msg_id: 9, key: "k", msg: "m" };
 
 describe("kafka-lanes node", () => {
-  it("holds requests until all peers respond to recovery, and rejects them on timeout", async () => {
+  it("delays client requests until it has recovered from all peers, and rejects them on timeout", async () => {
     const { driven, join } = oneOfTwo();
     driven.receive(SEND);
     await turn();
@@ -170,7 +173,7 @@ describe("kafka-lanes node", () => {
     expect(alone.bodies().filter(({ type }) => type === "error")).toMatchObject([{ code: 11 }]);
   });
 
-  it("accepts a late response to an earlier recovery pull", async () => {
+  it("accepts a late response to an earlier recovery request", async () => {
     const { driven, join } = oneOfTwo();
     await driven.advance(150);
     expect(driven.sent.filter(({ body }) => body.type === "lanes_pull")).toHaveLength(2);
@@ -180,7 +183,7 @@ describe("kafka-lanes node", () => {
     expect(driven.bodies()).toMatchObject([{ type: "send_ok" }]);
   });
 
-  it("sends its promise only after recovery completes", async () => {
+  it("announces its watermark only after recovery completes", async () => {
     const driven = new NodeHarness(kafkaLanes);
     driven.init(["n1", "n2", "n3"]);
     const pulls = driven.sent.filter(({ body }) => body.type === "lanes_pull");
@@ -205,7 +208,7 @@ describe("kafka-lanes node", () => {
     expect(promises()).toEqual([5]);
   });
 
-  it("does not reuse offsets from an earlier generation", async () => {
+  it("does not reuse offsets that it assigned before a restart", async () => {
     const { driven, join } = oneOfTwo();
     await join({ isKnown: true });
     driven.bodies();
@@ -214,7 +217,7 @@ describe("kafka-lanes node", () => {
     expect(driven.bodies()[0]!["offset"]).toBeGreaterThan(2 ** 32);
   });
 
-  it("with --ack all acknowledges a send only after the peer has it", async () => {
+  it("with --ack all, acknowledges a record only after the peer has received it", async () => {
     const { driven, join } = oneOfTwo("--ack", "all");
     await join({});
     driven.bodies();
@@ -245,7 +248,7 @@ describe("kafka-lanes node", () => {
     driven.receive({ ...message, from: 8, to: 0 }, "n2");
     await turn();
     expect(driven.bodies()).toEqual([{ type: "lanes_stranger", session: 8 }]);
-    // These messages refer to an earlier generation and must be ignored.
+    // These messages refer to a session from before a restart and must be ignored.
     driven.receive({ ...message, from: 8, to: 1 }, "n2");
     driven.receive({ type: "lanes_stranger", session: 5 }, "n2");
     await turn();
@@ -255,7 +258,7 @@ describe("kafka-lanes node", () => {
     expect(driven.bodies()).toMatchObject([{ type: "lanes_pull" }]);
   });
 
-  it("ignores pulls from a superseded session", async () => {
+  it("ignores recovery requests from a peer's previous session", async () => {
     const { driven, join } = oneOfTwo();
     await join({});
     driven.bodies();
@@ -266,7 +269,7 @@ describe("kafka-lanes node", () => {
     expect([pull(8), pull(8), pull(7), pull(9), pull(8)]).toEqual([1, 1, 0, 1, 0]);
   });
 
-  it("rejects a commit past the end of the log, and invalid options", async () => {
+  it("rejects invalid options and commits past the end of the log", async () => {
     const { driven, join } = oneOfTwo();
     await join({});
     driven.bodies();

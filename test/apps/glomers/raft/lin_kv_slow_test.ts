@@ -35,7 +35,7 @@ describe("Registers", () => {
     expect(registers.read(1)).toEqual({ type: "read_ok", value: null });
   });
 
-  it("leaves a register unchanged when cas mismatches or the key is missing", () => {
+  it("leaves a register unchanged when a compare-and-set finds another value or no key", () => {
     const registers = new Registers();
     expect(registers.apply(["cas", "x", 0, 1, false])).toMatchObject(code(20));
     expect(registers.read("x")).toMatchObject(code(20));
@@ -65,7 +65,7 @@ async function isolatedNode(ms: number): Promise<NodeHarness> {
 }
 
 describe("request timeouts", () => {
-  it("returns a definite error if no leader was ever known", async () => {
+  it("reports that a request definitely failed if no leader was ever known", async () => {
     const node = await isolatedNode(2000);
     for (const [i, type] of ["read", "write", "cas"].entries())
       node.receive({ type, msg_id: 7 + i, key: 1, value: 1, from: 1, to: 2 });
@@ -76,7 +76,7 @@ describe("request timeouts", () => {
     expect(responses).toMatchObject([7, 8, 9].map((id) => ({ ...code(11), in_reply_to: id })));
   });
 
-  it("returns an indeterminate error for a write that was forwarded to a leader", async () => {
+  it("reports an unknown outcome for a write that timed out after being forwarded to the leader", async () => {
     const node = await isolatedNode(0);
     const heartbeat = { term: 1, round: 1, prevIndex: 0, prevTerm: 0, entries: [], commit: 0 };
     node.receive({ type: "raft_append", ...heartbeat }, "n2");
@@ -86,7 +86,7 @@ describe("request timeouts", () => {
     expect(sent).toEqual(["raft_append_answer", "raft_propose", "raft_read"]);
     await node.advance(901);
     const responses = node.bodies().filter(({ in_reply_to: id }) => id !== undefined);
-    // Reads have no side effects, so their failure is always definite.
+    // Reads have no side effects, so a read that times out is reported as a definite failure.
     expect(responses).toMatchObject([code(0), code(11)]);
   });
 });
@@ -136,7 +136,7 @@ describe("lin-kv node", () => {
     expect(node.bodies()).toMatchObject([OK, { type: "read_ok", value: 5 }]);
   });
 
-  it("ignores a read index issued to a previous generation", async () => {
+  it("ignores a read index that it requested before restarting", async () => {
     const node = await isolatedNode(0);
     const append = { type: "raft_append", term: 1, prevIndex: 0, prevTerm: 0, entries: [] };
     node.receive({ ...append, round: 1, commit: 0 }, "n2");
@@ -206,7 +206,8 @@ describe("lin-kv on Raft", () => {
     const tested = await trial(linKvRaft, plan, { ...script, faultEvents });
     expect(tested.outcome.problems).toEqual([]);
     expect(availabilityIn(tested, 0, 2000 - 50).share).toBe(1);
-    // Clients of the two failed nodes time out. The window starts late to allow for an election.
+    // Clients of the two failed nodes time out. Start measuring only after an election has had time
+    // to finish.
     expect(availabilityIn(tested, 2600, 4000).share).toBeGreaterThan(0.55);
     expect(availabilityIn(tested, 4200, 4950).share).toBe(1);
     expect(availabilityIn(tested, 5600, 7000).share).toBeGreaterThan(0.55);

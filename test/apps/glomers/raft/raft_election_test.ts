@@ -18,8 +18,8 @@ import {
 
 const FIVE = ["a", "b", "c", "d", "e"];
 
-describe("a vote", () => {
-  it("is granted only to the first candidate in a term, including on repeated requests", () => {
+describe("Raft voting", () => {
+  it("votes only for the first candidate in a term, even when requests are repeated", () => {
     const member = new Member("a");
     expect(member.receive("b", vote(1))).toMatchObject({ term: 1, granted: true });
     expect(member.receive("c", vote(1))).toMatchObject({ term: 1, granted: false });
@@ -28,7 +28,7 @@ describe("a vote", () => {
     expect(member.receive("b", vote(1))).toMatchObject({ term: 2, granted: false });
   });
 
-  it("survives a restart, along with the current term", () => {
+  it("remembers its vote and the current term after a restart", () => {
     const member = new Member("a");
     member.receive("b", vote(3));
     expect(member.restart().receive("c", vote(3))).toMatchObject({ granted: false });
@@ -43,7 +43,7 @@ describe("a vote", () => {
     ["shorter", [1, 2], false],
     ["longer but from an earlier term", [9, 1], false],
   ] as const)(
-    "is decided by the up-to-date check when the candidate's log is %s",
+    "votes only for a candidate whose log is up to date (candidate's log: %s)",
     (_, last, granted) => {
       for (const request of [vote, preVote]) {
         const member = new Member("a");
@@ -53,7 +53,7 @@ describe("a vote", () => {
     },
   );
 
-  it("is denied by a member that voted for itself, even after a restart", () => {
+  it("denies its vote after voting for itself, even after a restart", () => {
     const cluster = new Cluster(["a", "b", "c"]);
     cluster.elect("a");
     expect(cluster.leaders).toEqual(["a"]);
@@ -61,7 +61,7 @@ describe("a vote", () => {
     expect(cluster.of("a").restart().receive("b", vote(1))).toMatchObject({ granted: false });
   });
 
-  it("does not count if it is from an earlier term", () => {
+  it("ignores a vote from an earlier term", () => {
     const cluster = new Cluster(["a", "b", "c"]);
     cluster.isolated.add("a");
     cluster.elect("a");
@@ -76,7 +76,7 @@ describe("a vote", () => {
     expect(a.raft.role).toBe("leader");
   });
 
-  it("counts once when duplicated", () => {
+  it("counts a duplicated vote only once", () => {
     const member = new Member("a", { ids: FIVE });
     member.raft.tick(LONG_MS);
     for (const from of ["b", "b", "c"])
@@ -87,7 +87,7 @@ describe("a vote", () => {
   });
 });
 
-describe("a pre-vote", () => {
+describe("Raft pre-vote", () => {
   it("does not change the term or write to storage", () => {
     const member = new Member("a");
     expect(member.receive("b", preVote(7))).toMatchObject({ term: 7, granted: true });
@@ -95,7 +95,7 @@ describe("a pre-vote", () => {
     expect([member.raft.term, member.actions.includes("save")]).toEqual([0, false]);
   });
 
-  it("is denied by the leader and by followers with a recent heartbeat", () => {
+  it("is denied by the leader and by followers that recently received a heartbeat", () => {
     const cluster = new Cluster(["a", "b", "c"]);
     cluster.elect("a");
     const { nowMs } = cluster;
@@ -122,7 +122,7 @@ describe("a pre-vote", () => {
 
 describe("Raft persistence", () => {
   it.each<readonly [string, RaftMessage]>([
-    ["a vote", vote(1)],
+    ["Raft voting", vote(1)],
     ["log entries", append(1, { entries: entries(1) })],
     [
       "a snapshot",

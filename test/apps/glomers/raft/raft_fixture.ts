@@ -35,7 +35,10 @@ export interface MemberOptions {
   readonly nowMs?: number;
 }
 
-/** One generation of a Raft member. Its state machine records the applied commands. */
+/**
+ * A Raft member from startup until its next restart. Its state machine records the applied
+ * commands.
+ */
 export class Member {
   readonly raft: Raft<string>;
   readonly id: string;

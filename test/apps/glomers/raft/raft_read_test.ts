@@ -9,7 +9,7 @@ describe("a Raft read", () => {
     cluster.elect("a");
     const a = cluster.of("a");
     cluster.act("a", ({ raft }) => raft.read("r1", cluster.nowMs));
-    // A response to an earlier round does not count.
+    // A response to a heartbeat sent before the read does not count.
     a.raft.receive("b", appendResponse(1, { round: 2, index: 1 }), cluster.nowMs);
     expect(a.readable).toEqual([]);
     cluster.deliver();
@@ -56,7 +56,7 @@ describe("a Raft read", () => {
     expect(b.readable).toEqual([["r", 3]]);
   });
 
-  it("shares the next round with other reads that arrive during the current one", () => {
+  it("shares one heartbeat round with other reads that arrived during the previous round", () => {
     const cluster = new Cluster(["a", "b", "c"]);
     cluster.elect("a");
     cluster.network = [];

@@ -13,7 +13,7 @@ describe("RaftSessions", () => {
     expect(sessions.admit(["n2", 1, 1, 1])).toBe(true);
   });
 
-  it("rejects an abandoned request even if it was never applied", () => {
+  it("rejects a request that its sender has given up on, even if it was never applied", () => {
     const sessions = new RaftSessions();
     sessions.admit(["n1", 1, 3, 3]);
     expect(sessions.admit(["n1", 1, 2, 1])).toBe(false);
@@ -21,7 +21,7 @@ describe("RaftSessions", () => {
     expect(sessions.admit(["n1", 1, 2, 1])).toBe(false);
   });
 
-  it("rejects requests from a node's earlier generation", () => {
+  it("rejects requests that a node sent before it restarted", () => {
     const sessions = new RaftSessions();
     sessions.admit(["n1", 1, 7, 7]);
     expect(sessions.admit(["n1", 2, 1, 1])).toBe(true);
@@ -67,7 +67,7 @@ describe("RaftOutbox", () => {
     expect(outbox.due({ id: "b", term: 3 }, 100, 2)).toEqual([[1, "x"]]);
   });
 
-  it("tracks the first pending request and whether each was sent", () => {
+  it("tracks the oldest pending request and whether each request was sent", () => {
     const outbox = new RaftOutbox<string>();
     expect(outbox.firstOpen).toBe(1);
     outbox.add("x");
@@ -91,7 +91,7 @@ describe("reachedByMajority", () => {
     [[7, 3, 5], 5],
     [[1, 2, 3, 4], 2],
     [[9, 0, 0, 4, 4], 4],
-  ])("for %j returns %d", (values, reached) => {
+  ])("given the values %j, returns %d", (values, reached) => {
     expect(reachedByMajority(values)).toBe(reached);
   });
 });

@@ -30,7 +30,7 @@ describe("a Raft snapshot", () => {
     expect(next.receive("c", vote(1, [201, 1]))).toMatchObject({ granted: false });
   });
 
-  it("catches up a follower that needs compacted entries", () => {
+  it("brings a follower up to date when the entries it needs have been compacted", () => {
     const cluster = new Cluster(["a", "b", "c"], { logMax });
     cluster.elect("a");
     cluster.isolated.add("c");
@@ -58,7 +58,7 @@ describe("a Raft snapshot", () => {
     expect(member.terms).toEqual([1, 1, 1]);
   });
 
-  it("preserves later entries only if the log matches its last term", () => {
+  it("keeps the log entries that follow the snapshot only if the terms match at its last index", () => {
     for (const [term, left] of [
       [1, [1]],
       [2, []],

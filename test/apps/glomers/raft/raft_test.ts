@@ -86,7 +86,7 @@ describe("a leader", () => {
     expect(cluster.of("c").terms).toEqual([1, 1]);
   });
 
-  it("does not commit an entry from an earlier term by counting replicas (figure 8)", () => {
+  it("does not commit an entry from an earlier term by counting replicas (Raft paper, figure 8)", () => {
     // The member has the uncommitted entry "2.1" from term 2. Another member led term 3, and this
     // one now leads term 4.
     const member = new Member("a", { ids: FIVE });

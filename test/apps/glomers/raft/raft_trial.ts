@@ -25,7 +25,7 @@ export function nodes(count: number): string[] {
   return Array.from({ length: count }, (_, n) => `n${n}`);
 }
 
-/** Runs a short strict test with a small log limit, so that snapshots are exercised. */
+/** Runs a short test in strict mode, with a small log limit so that snapshots are exercised. */
 export function trial(
   program: NodeProgram,
   plan: Partial<TestPlan>,

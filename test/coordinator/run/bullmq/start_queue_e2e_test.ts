@@ -29,7 +29,7 @@ function fixture(url = redisUrl) {
   onTestFinished(() => queue.close());
   return {
     queue,
-    /** Starts a worker and records the robots that it is requested to start. */
+    /** Starts a worker and records which robots it is asked to start. */
     host: (ensure: Ensure = () => "started") => {
       const requested: RobotId[] = [];
       const worker = new StartWorker(options, async (robot) => {
@@ -63,7 +63,7 @@ test("accepts a new job for a robot once the previous job has completed", async 
   expect(new Set(requested)).toEqual(new Set([R1]));
 });
 
-test("passes a job from a full host to a host with spare capacity", async () => {
+test("passes a job from a host at capacity to a host with spare capacity", async () => {
   const { queue, host } = fixture();
   const full = host(() => "full");
   await queue.ensure([R1]);
@@ -73,7 +73,7 @@ test("passes a job from a full host to a host with spare capacity", async () => 
   expect(available.requested).toEqual([R1]);
 });
 
-test("passes a job on even when the full host's clock is ahead", async () => {
+test("passes a job to another host even when the declining host's clock is ahead", async () => {
   const { queue, host } = fixture();
   const { now } = Date;
   const clock = vi.spyOn(Date, "now").mockImplementation(() => now() + 600_000);

@@ -57,7 +57,7 @@ test("ticks at the configured interval with increasing scheduled times", async (
   }
 });
 
-test("resumes after its keys are deleted", async () => {
+test("resumes ticking after its Redis keys are deleted", async () => {
   const { prefix, dueTimes } = await fixture(50);
   const redis = await admin();
   await eventually(() => dueTimes.length > 3);
@@ -67,7 +67,7 @@ test("resumes after its keys are deleted", async () => {
   expect(await msUntilResumed(dueTimes, performance.now())).toBeLessThan(BOUNDED_MS);
 });
 
-test("resumes after Redis restarts without data", async () => {
+test("resumes ticking after Redis restarts and loses its data", async () => {
   const first = await startRedis();
   const { dueTimes } = await fixture(50, first.url);
   await eventually(() => dueTimes.length > 3);
@@ -77,7 +77,7 @@ test("resumes after Redis restarts without data", async () => {
   expect(await msUntilResumed(dueTimes, performance.now())).toBeLessThan(BOUNDED_MS);
 });
 
-test("resumes after all connections are killed", async () => {
+test("resumes ticking after all Redis connections are killed", async () => {
   const { url } = await startRedis();
   const { dueTimes } = await fixture(50, url);
   const redis = await admin(url);

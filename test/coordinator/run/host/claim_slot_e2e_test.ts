@@ -1,4 +1,7 @@
-/** Tests that standalone robots claim only free slots, and never the same one. */
+/**
+ * Tests that standalone robots claim only free slots (robot names) and that no two claim the same
+ * slot.
+ */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { describe, expect, test } from "vitest";
@@ -24,7 +27,7 @@ async function deadPid(): Promise<number> {
   return child.pid!;
 }
 
-/** Simulates live holders by renewing their leases while `work` runs. */
+/** Simulates running processes by renewing their leases while `work` runs. */
 async function withLiveHolders<T>(
   testRun: TestRun,
   holders: ReadonlyMap<typeof r1, string>,
@@ -40,14 +43,14 @@ async function withLiveHolders<T>(
 }
 
 describe("claimAnySlot()", () => {
-  test("claims the first free slot", async () => {
+  test("claims the first robot slot that has no lease", async () => {
     const testRun = await makeRun({ robots: 3 });
     await testRun.leases.acquire(r1, "there/1");
     expect(await claimAnySlot(claimant(testRun))).toEqual({ robot: r2, lastGeneration: 0 });
     expect((await testRun.leases.holders([r2])).get(r2)).toBe(`here/${process.pid}`);
   });
 
-  test("gives concurrent claimants distinct slots", async () => {
+  test("assigns different slots to processes that claim concurrently", async () => {
     const testRun = await makeRun({ robots: 8 });
     const claimants = Array.from({ length: 8 }, (_, i) =>
       claimant(testRun, process.pid, `box-${i}`),
@@ -103,7 +106,7 @@ describe("claimAnySlot()", () => {
     expect(slot).toEqual({ robot: r3, lastGeneration: 0 });
   });
 
-  test("creates distinct new slots for two concurrent claimants", async () => {
+  test("creates a different new slot for each of two processes that join concurrently", async () => {
     const testRun = await makeRun({ robots: 1 });
     const join = (host: string): Promise<unknown> =>
       claimAnySlot(claimant(testRun, process.pid, host));
@@ -113,7 +116,7 @@ describe("claimAnySlot()", () => {
     expect(slots.map((slot) => (slot as { robot: string }).robot).sort()).toEqual(["r2", "r3"]);
   });
 
-  test("skips a slot whose restart budget is exhausted", async () => {
+  test("skips a robot that has exhausted its restart budget", async () => {
     const testRun = await makeRun({ robots: 2 });
     const entry = { host: "there", pid: 1, generation: 101, state: "failed" as const };
     await testRun.store.setRoster(r1, entry);

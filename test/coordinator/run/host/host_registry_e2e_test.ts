@@ -37,7 +37,7 @@ test("announce() returns this host and previously registered hosts with their ca
   expect(both).toContainEqual({ id: "b/2", capacity: 20 });
 });
 
-test("drops a host after one lease period without a heartbeat and re-adds it on the next", async () => {
+test("drops a host that sends no heartbeat for one lease period and adds it back when heartbeats resume", async () => {
   const { registries } = await fixture("a/1", "b/2");
   const [a, b] = registries as [HostRegistry, HostRegistry];
   await b.announce(0);
@@ -48,7 +48,7 @@ test("drops a host after one lease period without a heartbeat and re-adds it on 
   expect(await liveHosts(a, 1000 + LEASE_MS)).toEqual(["a/1", "b/2"]);
 });
 
-test("keeps a host alive regardless of its clock skew", async () => {
+test("considers a host alive regardless of its clock skew", async () => {
   const { registries } = await fixture("a/1", "b/2");
   const [a, b] = registries as [HostRegistry, HostRegistry];
   for (let beat = 0; beat < 5; beat++) {

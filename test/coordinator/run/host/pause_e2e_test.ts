@@ -53,13 +53,13 @@ test.runIf(linux)(
 
 test.runIf(linux)("resumes a process when the process that paused it is killed", async () => {
   const victim = start("setInterval(() => {}, 1000);");
-  const stopper = start(
+  const pausingProcess = start(
     `import { pauseUntilClosed } from ${JSON.stringify(PAUSE)};
      pauseUntilClosed(${victim.pid});
      setInterval(() => {}, 1000);`,
   );
   await eventually(() => isStopped(victim.pid));
-  stopper.child.kill("SIGKILL");
+  pausingProcess.child.kill("SIGKILL");
   await eventually(async () => !(await isStopped(victim.pid)));
   expect(await stateOf(victim.pid)).not.toBe("");
 });

@@ -58,7 +58,7 @@ describe("RobotBundle", () => {
     expect(old.exists).toBe(false);
   });
 
-  test("uses a new path after packages are installed", async () => {
+  test("changes the bundle path after npm packages are installed", async () => {
     const old = new RobotBundle(root);
     await mkdir(join(root, "node_modules"));
     await source("node_modules/.package-lock.json", "{}");

@@ -28,27 +28,27 @@ async function spread(
   return ticked;
 }
 
-test("ticks each robot once, evenly over the period", async () => {
+test("sends one tick to each robot, spread evenly over the interval", async () => {
   expect(await spread(0)).toEqual(ROBOTS.map((robot, i) => [robot, SLACK_MS + i * 20]));
 });
 
-test("keeps the schedule when a tick is late by at most the slack", async () => {
-  const punctual = await spread(0);
+test("stays on schedule when a tick arrives at most SLACK_MS late", async () => {
+  const onTime = await spread(0);
   const late = await spread(SLACK_MS);
-  expect(late.map(([robot, atMs]) => [robot, atMs + SLACK_MS])).toEqual(punctual);
+  expect(late.map(([robot, atMs]) => [robot, atMs + SLACK_MS])).toEqual(onTime);
 });
 
 test("relays a very late tick to all robots immediately", async () => {
   expect(await spread(10 * PERIOD_MS)).toEqual(ROBOTS.map((robot) => [robot, 0]));
 });
 
-test("relays a future-dated tick within two intervals", async () => {
+test("relays a tick within two intervals even if its scheduled time is in the future", async () => {
   const ticked = await spread(-3_600_000);
   expect(ticked.map(([robot]) => robot)).toEqual(ROBOTS);
   for (const [, atMs] of ticked) expect(atMs).toBe(2 * PERIOD_MS);
 });
 
-test("limits the slack to half of a short interval", async () => {
+test("limits the allowance for late ticks to half the interval when the interval is short", async () => {
   expect(await spread(0, ["a", "b"], 10)).toEqual([
     ["a", 5],
     ["b", 10],

@@ -20,7 +20,7 @@ const R1 = robotId("r1");
 const R2 = robotId("r2");
 const ENTRY = { host: "h", pid: 1, generation: 1, state: "running" } as const;
 
-/** Starts a nemesis for a run with two running robots and records its commands. */
+/** Starts a fault injector for a run with two running robots and records its commands. */
 async function fixture(...rules: Rule[]) {
   const { store } = await makeRun();
   for (const robot of [R1, R2]) await store.setRoster(robot, ENTRY);
@@ -54,20 +54,21 @@ test("issues kill and pause commands that name the rule that fired", async () =>
   expect(stop).toEqual({ command: "pause", robot: R2, forMs: 30, reason: describeRule(pause) });
 });
 
-test("power-cut kills all running robots and skips those already down", async () => {
+test("a power-cut rule kills all running robots and skips those that are already down", async () => {
   const { commands, store } = await fixture();
   await store.setRoster(R2, { ...ENTRY, state: "restarting" });
   await store.addRobot(robotId("zoe"), ENTRY);
   await store.setFaults({ rules: [{ kind: "power-cut", everyMs: 300, downMs: 9 }] });
   await eventually(() => commands.length >= 2);
-  // A robot that joined later is included.
+  // The robot that joined after the run started is killed too.
   expect(commands.slice(0, 2).map(({ robot }) => robot)).toEqual([R1, "zoe"]);
 });
 
 test("does not pause a robot twice, and resumes all robots when the plan changes", async () => {
   const pause: Rule = { kind: "pause", everyMs: 60_000, forMs: 60_000, robots: [R1] };
   const crash: Rule = { kind: "crash", everyMs: 300, downMs: 60_000, robots: [R2] };
-  // With 200 once-a-minute rules, several fire within the first seconds.
+  // Each rule fires about once a minute, so use 200 rules to get several pauses within a few
+  // seconds.
   const { commands, store } = await fixture(crash, ...Array.from({ length: 200 }, () => pause));
   await eventually(() => commands.filter(({ command }) => command === "kill").length >= 3);
   await eventually(() => commands.some(({ command }) => command === "pause"));
@@ -78,10 +79,11 @@ test("does not pause a robot twice, and resumes all robots when the plan changes
   expect(commands.slice(-2).map(({ robot }) => robot)).toEqual([R1, R2]);
 });
 
-test("deletes a share only if it is redundant, and notifies every host", async () => {
+test("deletes a robot's share of the secret only if its words have other copies, and notifies every host", async () => {
   const rule: Rule = { kind: "crash-amnesia", everyMs: 100, downMs: 5, robots: [R1] };
   const { commands, store, deletedShares, control } = await fixture(rule);
-  // The share holds the only copy of its words, so it must survive at least two firings.
+  // Wait for the rule to fire at least twice. The share must not be deleted, because it holds the
+  // only copy of its words.
   await sleep(300);
   expect(await store.redis.hlen(store.keys.shares)).toBe(2);
   const share = (await store.share(R1))!;
@@ -96,7 +98,7 @@ test("deletes a share only if it is redundant, and notifies every host", async (
   expect(commands).toEqual([]);
 });
 
-test("store-amnesia deletes the claim and the epoch, but only once a claim exists", async () => {
+test("a store-amnesia rule deletes the winner key and the run's epoch, but only after a robot has won", async () => {
   const { store, nemesis } = await fixture({ kind: "store-amnesia", everyMs: 100 });
   const { epoch } = (await store.describe())!;
   await sleep(300);
@@ -106,11 +108,11 @@ test("store-amnesia deletes the claim and the epoch, but only once a claim exist
   await eventually(() => nemesis.deletedClaims === 1);
   expect(await store.redis.exists(store.keys.winner)).toBe(0);
   expect((await store.describe())!.epoch).toBeUndefined();
-  // One `planned` event and one `faulted` event.
+  // Expect one `planned` event and one `faulted` event.
   expect(await store.redis.xlen(store.keys.events)).toBe(2);
 });
 
-test("crash-loop kills the configured number of generations shortly after each starts", async () => {
+test("a crash-loop rule kills a robot shortly after each start, up to the configured number of times", async () => {
   const rule: Rule = { kind: "crash-loop", times: 2, downMs: 40, robots: [R1] };
   const { commands, nemesis, store } = await fixture(rule);
   await eventually(() => commands.length === 1);

@@ -29,11 +29,11 @@ const BUSY = viewOf({
   events: [
     { kind: "sent", robot: "r1", count: 1234 },
     { kind: "received", robot: "r2", count: 1000 },
-    { kind: "lost", robot: "r1", count: 234, reason: "drop 30 % of messages" },
+    { kind: "lost", robot: "r1", count: 234, reason: "drop 30% of messages" },
     { kind: "restarted", robot: "r2", generation: 1, count: 2 },
     { kind: "winner", robot: "r1" },
   ],
-  rules: ["drop 30 % of messages", "delay all messages by 5 ms"],
+  rules: ["drop 30% of messages", "delay all messages by 5 ms"],
   backlogs: { r1: 0, r2: 17 },
 });
 
@@ -50,7 +50,7 @@ describe("frame", () => {
       "",
       " knowledge  ▁▂▄  1 of 3 robots know every word",
       " messages   1,234 sent · 1,000 delivered · 234 lost",
-      " faults     ×234  drop 30 % of messages",
+      " faults     ×234  drop 30% of messages",
       "            ×0    delay all messages by 5 ms",
       " health     2 restarts · 0 violations · 0 quarantined",
     ]);
@@ -117,7 +117,7 @@ describe("frame with many robots", () => {
   });
 });
 
-test("hides details before robot progress on a short terminal", () => {
+test("hides details to keep the robots' progress visible when the terminal has few rows", () => {
   expect(draw(BUSY, { lines: 5 })).toEqual([
     expect.stringContaining("demo"),
     expect.stringContaining("knows"),

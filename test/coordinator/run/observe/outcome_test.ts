@@ -59,7 +59,7 @@ test("formats a successful run", () => {
     "   converged  after 1,234 ms",
     "   messages   1,234 sent · 1,000 delivered",
     "   faults     234 lost · 1 duplicated · 2 delayed · 0 corrupted · 0 rejected",
-    "   robots     10, 1 restart · 0 violations · 0 quarantined",
+    "   robots     10 total · 1 restart · 0 violations · 0 quarantined",
     "   directory  runs/demo",
   ]);
 });

@@ -38,7 +38,7 @@ function ending(events: readonly HearsayEvent[], rest: Partial<RunEnding> = {}):
   return { run: "x", seed: "7", robots: 2, secret, tally, ...times, ...rest };
 }
 
-test("reports no problems for one claim and the correct file", () => {
+test("reports no problems when there is one winner and its file is correct", () => {
   expect(problemsOf(ending([claim, written]))).toEqual([]);
   expect(problemsOf(ending([claim, written], { fileSha256: SHA }))).toEqual([]);
 });
@@ -69,7 +69,7 @@ test("reports the winner, its file and the timings", () => {
   });
 });
 
-test("allows one extra claimant for each claim deleted by fault injection", () => {
+test("allows one additional winner each time fault injection deletes the winner key", () => {
   const other: HearsayEvent = { ...claim, robot: "r1" };
   const events = [other, claim, written];
   expect(problemsOf(ending(events))).toEqual(["2 robots claimed to be the winner"]);
@@ -107,12 +107,12 @@ test("prefers the local file's digest to the digest that the winner reported", (
 test.each<[string, RunEnding, RegExp]>([
   ["a missing file", ending([]), /^no robot wrote the file$/],
   [
-    "two claims",
+    "having two winners",
     ending([claim, { ...claim, robot: "r1" }, written]),
     /^2 robots claimed to be the winner$/,
   ],
   [
-    "a wrong digest",
+    "a result file with the wrong digest",
     ending([claim, { ...written, file: { ...FILE, sha256: OTHER_SHA } }]),
     /has sha256 b+, expected a+$/,
   ],
@@ -133,7 +133,7 @@ test.each<[string, readonly HearsayEvent[], RegExp]>([
   ["no robot converged", [], /^no winner within 4000 ms: 0 of 2 robots knew every word$/],
   ["the winner could not write", [claim, unwritable], /: r2 won but cannot write \/x: ENOENT$/],
   [
-    "the winner could not claim at first",
+    "the winner's first attempt to claim the winner key failed",
     [{ ...unwritable, reason: "cannot claim: no Redis" }, claim],
     /: r2 won but did not finish$/,
   ],
@@ -150,7 +150,7 @@ test.each<[string, readonly HearsayEvent[], RegExp]>([
   expect(late).toContain("4000 ms");
 });
 
-test("lists an interruption first and suppresses only the missing-file problem", () => {
+test("lists an interruption before other problems and does not also report the missing result file", () => {
   const interruption = "no winner within 60000 ms: 1 of 2 robots knew every word";
   expect(problemsOf(ending([], { interruption }))).toEqual([interruption]);
   const violated: HearsayEvent = { kind: "invariant-violated", robot: "r1", count: 1, reason: "x" };

@@ -35,7 +35,7 @@ describe("RunTally", () => {
     });
   });
 
-  test("counts how often each rule fired", () => {
+  test("counts how often each fault rule fired", () => {
     const tally = tallyOf(
       { kind: "lost", robot: "r1", count: 2, reason: "lose" },
       { kind: "lost", robot: "r2", count: 3, reason: "lose" },
@@ -50,7 +50,7 @@ describe("RunTally", () => {
     ]);
   });
 
-  test("resets a robot's progress on restart and ignores its previous generation", () => {
+  test("resets a robot's progress on restart and ignores events from before the restart", () => {
     const tally = tallyOf(
       merged("r1", 20, 20),
       { kind: "restarted", robot: "r1", generation: 2, host: "other" },
@@ -65,7 +65,7 @@ describe("RunTally", () => {
     expect(tally.complete).toBe(0);
   });
 
-  test("records the first time at which all slots knew every word", () => {
+  test("records when all of the initial robots first knew the whole secret", () => {
     const tally = tallyOf(merged("r1", 20, 20, { atMs: 5 }));
     expect(tally.convergedAtMs).toBeUndefined();
     tally.apply(merged("r2", 20, 20, { atMs: 7 }));
@@ -73,7 +73,7 @@ describe("RunTally", () => {
     expect(tally.convergedAtMs).toBe(7);
   });
 
-  test("tracks why a robot is blocked until it progresses or restarts", () => {
+  test("keeps the reason a robot is blocked until the robot makes progress or restarts", () => {
     const hindered = { kind: "hindered", robot: "r1", reason: "cannot claim" } as const;
     const blockedReason = (...events: HearsayEvent[]): string | undefined =>
       tallyOf({ ...hindered, generation: 1 }, ...events).robots.get("r1")?.blockedReason;

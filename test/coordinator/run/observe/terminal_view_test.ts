@@ -48,7 +48,7 @@ test("draws at most ten frames per second regardless of the update rate", () => 
   expect(screen.wraps).toBe(0);
 });
 
-test("advances the clock without new events", () => {
+test("updates the elapsed time even when no events arrive", () => {
   const { view, screen } = setUp();
   view.update(viewOf({ known: [1] }));
   expect(screen.lines[0]).toMatch(/0\.0 s$/);
@@ -86,7 +86,7 @@ test("restores the cursor when the process exits without closing the view", () =
   expect(screen.cursorVisible).toBe(true);
 });
 
-test("prints notes above the frame", () => {
+test("prints setup messages above the live view", () => {
   const { view, screen } = setUp();
   view.update(viewOf({ known: [1] }));
   view.note("late\u001b[2J note");

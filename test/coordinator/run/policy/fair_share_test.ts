@@ -33,7 +33,7 @@ test("assigns every robot, up to the total capacity", () => {
   );
 });
 
-test("keeps hosts with spare capacity within one robot of each other", () => {
+test("assigns robot counts that differ by at most one to hosts with spare capacity", () => {
   fc.assert(
     fc.property(hosts, robots, (list, count) => {
       fc.pre(list.length > 0);
@@ -44,7 +44,7 @@ test("keeps hosts with spare capacity within one robot of each other", () => {
   );
 });
 
-test("leaves a host more than one robot behind only if it is full", () => {
+test("assigns a host at least two fewer robots than another host only if it is at capacity", () => {
   fc.assert(
     fc.property(hosts, robots, (list, count) => {
       const shares = fairShares(list, count);

@@ -22,7 +22,7 @@ function delays(policy: RestartPolicy, crashes: number, uptimeMs: number, random
   return Array.from({ length: crashes }, () => policy.recordCrash(uptimeMs, random));
 }
 
-test("doubles the delay after each early crash, up to the maximum", () => {
+test("doubles the restart delay, up to the maximum, each time a robot crashes soon after starting", () => {
   expect(delays(new RestartPolicy(), 8, 10)).toEqual([100, 200, 400, 800, 1600, 3200, 5000, 5000]);
 });
 
@@ -34,7 +34,7 @@ test("jitter reduces the delay by up to half", () => {
   expect(most).toEqual([100, 200, 400, 800]);
 });
 
-test("resets the backoff after a healthy uptime", () => {
+test("resets the backoff once a robot has stayed up long enough to count as healthy", () => {
   const policy = new RestartPolicy();
   delays(policy, 5, 0);
   expect(policy.recordCrash(HEALTHY_MS, MAX_RANDOM)).toBe(BACKOFF_MS_MIN);
@@ -62,13 +62,13 @@ test("keeps the delay within bounds for any uptime and jitter", () => {
   );
 });
 
-test("stops restarting after too many consecutive early crashes", () => {
+test("stops restarting a robot that crashes soon after starting too many times in a row", () => {
   const policy = new RestartPolicy();
   expect(delays(policy, EARLY_CRASHES_MAX, 0)).not.toContain(undefined);
   expect(policy.recordCrash(0, MAX_RANDOM)).toBeUndefined();
 });
 
-test("keeps restarting a robot that is periodically healthy", () => {
+test("keeps restarting a robot that occasionally stays up long enough to count as healthy", () => {
   const policy = new RestartPolicy();
   for (let round = 1; round <= 100; round++) {
     expect(delays(policy, EARLY_CRASHES_MAX, 0)).not.toContain(undefined);
@@ -77,14 +77,14 @@ test("keeps restarting a robot that is periodically healthy", () => {
 });
 
 test.each([1, 3, 10, 1000])(
-  "killEveryMsMin(%d) is the shortest interval that keeps the average uptime healthy",
+  "killEveryMsMin(%d) is the shortest kill interval that gives an average uptime of at least HEALTHY_MS",
   (robots) => {
     expect(killEveryMsMin(robots) * robots).toBeGreaterThanOrEqual(HEALTHY_MS);
     expect((killEveryMsMin(robots) - 1) * robots).toBeLessThan(HEALTHY_MS);
   },
 );
 
-test("exhausts the restart budget of a crash loop within a minute", () => {
+test("gives up on a crash-looping robot within a minute", () => {
   const waits = delays(new RestartPolicy(), EARLY_CRASHES_MAX, 0).map((delayMs) => delayMs ?? 0);
   expect(waits.reduce((sum, delayMs) => sum + delayMs, 0)).toBeLessThan(60_000);
 });

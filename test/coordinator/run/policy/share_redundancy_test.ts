@@ -1,5 +1,5 @@
 /**
- * Tests when fault injection may delete a share.
+ * Tests the conditions under which fault injection may delete a robot's share of the secret.
  *
  * @module
  */

@@ -70,7 +70,7 @@ describe("findRedis with a configured URL", () => {
     );
   });
 
-  it("omits the password from the displayed source", async () => {
+  it("omits the password from the server description shown to the user", async () => {
     const { url, port } = await startRedis({ password: "hunter2" });
     const found = await find({ url });
     expect(found.url).toBe(url);
@@ -129,7 +129,7 @@ describe("findRedis without a running server", () => {
     await expect(find({ url: found.url })).rejects.toThrow("connection refused");
   });
 
-  it("prefers Valkey", async () => {
+  it("prefers valkey-server when redis-server is also on PATH", async () => {
     const [redis, valkey] = [
       await directoryWithServer("redis-server"),
       await directoryWithServer("valkey-server"),
@@ -142,7 +142,7 @@ describe("findRedis without a running server", () => {
     expect(source).toMatch(/^private Redis .* \(unpacked from the distribution's packages\)$/);
   });
 
-  it("lists every attempt and installation advice in a one-line error", async () => {
+  it("fails with a one-line error that lists each source it tried and explains how to install Redis", async () => {
     const directory = await temporaryDirectory();
     await mkdir(join(directory, "redis/usr/bin"), { recursive: true });
     const broken = join(directory, "redis/usr/bin/redis-server");
@@ -157,7 +157,7 @@ describe("findRedis without a running server", () => {
     for (const reason of [
       "127.0.0.1:6379: cannot reach Redis at redis://127.0.0.1:1: connection refused",
       "PATH: none",
-      ".cache/redis: cannot start a private Redis: cannot open shared object file",
+      ".cache/redis: cannot start a private Redis server: cannot open shared object file",
       "packages: apt-get not found",
       /docker: (docker|docker-compose.yml) not found/,
     ]) {
@@ -181,7 +181,8 @@ describe("findRedis without a running server", () => {
 describe("unpackRedis", () => {
   it("replaces a broken cached server with a working one, even when called concurrently", async (context) => {
     if (!hasApt()) context.skip("requires apt-get");
-    if (!(await reaches("deb.debian.org", 80))) context.skip("requires access to deb.debian.org");
+    if (!(await isReachable("deb.debian.org", 80)))
+      context.skip("requires access to deb.debian.org");
     const directory = await temporaryDirectory();
     await mkdir(join(directory, "redis/usr/bin"), { recursive: true });
     await writeFile(join(directory, "redis/usr/bin/redis-server"), "half a server", {
@@ -219,7 +220,7 @@ function hasApt(): boolean {
   }
 }
 
-async function reaches(host: string, port: number): Promise<boolean> {
+async function isReachable(host: string, port: number): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connectTcp({ host, port, timeout: 10_000 });
     const settle = (reached: boolean): void => {

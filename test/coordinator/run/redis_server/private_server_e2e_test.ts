@@ -85,11 +85,11 @@ describe("startPrivateServer", () => {
     const { port } = taken.address() as AddressInfo;
     const start = startPrivateServer(redisBinary(), { port });
     await expect(start).rejects.toThrow(
-      new UserError(`cannot start a private Redis: port ${port} is in use`),
+      new UserError(`cannot start a private Redis server: port ${port} is in use`),
     );
   });
 
-  it("does not mistake another Redis on the port for its own", async () => {
+  it("does not mistake another Redis server on the same port for the one it started", async () => {
     const { port } = await startRedis();
     const start = startPrivateServer(redisBinary(), { port });
     await expect(start).rejects.toThrow(`port ${port} is in use`);
@@ -115,7 +115,7 @@ exec "${binary.path}" "$@"
     const start = startPrivateServer(redisBinary(), { extraArgs: ["--no-such-setting", "1"] });
     const error: unknown = await start.catch((caught: unknown) => caught);
     expect(error).toBeInstanceOf(UserError);
-    expect((error as UserError).message).toMatch(/^cannot start a private Redis: .+$/);
+    expect((error as UserError).message).toMatch(/^cannot start a private Redis server: .+$/);
   });
 
   it("keeps data across a restart only when persistence is enabled", async () => {
@@ -205,7 +205,7 @@ describe("guard process", () => {
   }
 
   it.each(["SIGKILL", "SIGTERM"] as const)(
-    "stops the server when its owner receives %s",
+    "stops the server when the process that started it receives %s",
     async (name) => {
       const { owner, pid, url } = await startOwner("wait");
       const directory = await directoryOf(await client(url));
@@ -217,7 +217,7 @@ describe("guard process", () => {
     },
   );
 
-  it("kills a paused server when its owner receives SIGKILL", async () => {
+  it("kills a paused server when the process that started it receives SIGKILL", async () => {
     const { owner, pid } = await startOwner("wait");
     process.kill(pid, "SIGSTOP");
     owner.kill("SIGKILL");
@@ -225,14 +225,14 @@ describe("guard process", () => {
     expect(owner.killed).toBe(true);
   });
 
-  it("lets the owner exit without calling stop()", async () => {
+  it("lets the process that started the server exit without calling stop()", async () => {
     const { owner, pid } = await startOwner("end");
     if (owner.exitCode === null) await once(owner, "exit");
     expect(owner.exitCode).toBe(0);
     await eventually(() => !isAlive(pid));
   });
 
-  it("runs the server in a separate process group, out of reach of Ctrl-C", async () => {
+  it("runs the server in a separate process group so that Ctrl-C does not stop it", async () => {
     const { pid } = await startRedis();
     const [own, servers] = [process.pid, pid].map((id) =>
       execFileSync("ps", ["-o", "pgid=", "-p", String(id)], { encoding: "utf8" }).trim(),

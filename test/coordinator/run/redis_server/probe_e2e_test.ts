@@ -15,7 +15,8 @@ async function probeError(url: string, timeoutMs = TIMEOUT_MS): Promise<string> 
   const { message, exitCode, cause } = error as UserError;
   expect(message).not.toContain("\n");
   expect(message).not.toContain("hunter2");
-  // ioredis errors contain the command and therefore the password.
+  // The error must have no `cause`, because ioredis errors include the failed command, which may
+  // contain the password.
   expect(cause).toBeUndefined();
   expect(exitCode).toBe(url.startsWith("redis") ? 1 : 2);
   return message;
@@ -39,7 +40,7 @@ async function listen(onConnection: (socket: Socket) => void): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-/** Starts a fake Redis that only supports INFO and reports `version`. */
+/** Starts a fake Redis server that only supports INFO and reports `version`. */
 function startFakeRedis(version: string): Promise<number> {
   return listen((socket) => {
     socket.on("data", (data) => {
@@ -107,7 +108,7 @@ describe("probe", () => {
     });
   });
 
-  it("rejects a cluster and a Sentinel", async () => {
+  it("rejects servers running in cluster or Sentinel mode", async () => {
     const cluster = await startRedis({ extraArgs: ["--cluster-enabled", "yes"] }).catch(String);
     expect(cluster).toMatch("the server is in cluster mode, which is not supported yet");
     const port = await startFakeRedis("7.0.0\r\nredis_mode:sentinel");

@@ -45,7 +45,7 @@ test("passes without writing any keys when all requirements are met", async () =
   expect(await redis.dbsize()).toBe(0);
 });
 
-test("accepts exactly as many connections as are free", async () => {
+test("passes only if the required connections fit within maxclients", async () => {
   const { url, port } = await startRedis({ extraArgs: ["--maxclients", "20"] });
   const other = connectTcp(port, "127.0.0.1");
   onTestFinished(() => void other.destroy());
@@ -61,7 +61,7 @@ test("accepts exactly as many connections as are free", async () => {
 
 test("reports a server that has reached maxclients", async () => {
   const { url } = await startRedis({ extraArgs: ["--maxclients", "1"] });
-  // This client retries until it holds the only connection.
+  // This client retries until it occupies the only connection that the server allows.
   const other = connect(url);
   onTestFinished(() => other.disconnect());
   await whenReady(other, 10_000);

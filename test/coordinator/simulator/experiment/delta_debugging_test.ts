@@ -29,7 +29,7 @@ function sum(items: readonly number[]): number {
 }
 
 describe("minimize", () => {
-  test("returns exactly the required items in their original order", () => {
+  test("returns only the items needed to reproduce the failure, in their original order", () => {
     fc.assert(
       fc.property(subset, ({ all, needed }) => {
         const left = minimizeSync(all, (some) => needed.every((item) => some.includes(item)));
@@ -38,7 +38,7 @@ describe("minimize", () => {
     );
   });
 
-  test("returns a subset from which no single item can be removed", () => {
+  test("returns a subset that stops failing if any single item is removed", () => {
     fc.assert(
       fc.property(fc.array(fc.nat(9), { maxLength: 20 }), (items) => {
         fc.pre(sum(items) > 0);
@@ -50,7 +50,7 @@ describe("minimize", () => {
     );
   });
 
-  test("isolates one item out of 1,000 in fewer than 50 attempts", () => {
+  test("finds the one failing item among 1,000 by testing fewer than 50 subsets", () => {
     let attempts = 0;
     const items = Array.from({ length: 1000 }, (_, i) => i);
     const left = minimizeSync(items, (some) => {

@@ -31,7 +31,7 @@ const CASES: readonly (readonly [object, string])[] = [
   [{ kind: "generation-ended", robot: 0, reason: "out of memory" }, "r1 crashes: out of memory"],
   [
     { kind: "generation-ended", robot: 0, reason: "crash", rule: 0 },
-    "r1 crashes: rule 1, drop 10 % of messages",
+    "r1 crashes: rule 1, drop 10% of messages",
   ],
   [{ kind: "ticked", robot: 9 }, "r10 ticks"],
   [{ kind: "tick-lost", robot: 0 }, "r1 misses a tick"],
@@ -46,12 +46,12 @@ const CASES: readonly (readonly [object, string])[] = [
   [{ kind: "sent", ...EMPTY_MESSAGE }, "r1 sends r3 nothing (r1-1-7, Lamport time 9)"],
   [
     { kind: "lost", rule: 0, ...MESSAGE },
-    "r1-1-7 from r1 to r3 is dropped: rule 1, drop 10 % of messages",
+    "r1-1-7 from r1 to r3 is dropped: rule 1, drop 10% of messages",
   ],
   [{ kind: "lost", rule: 4, ...MESSAGE }, "r1-1-7 from r1 to r3 is dropped: rule 5"],
   [
     { kind: "rejected", rule: 0, ...MESSAGE },
-    "r1-1-7 from r1 to r3 is rejected: rule 1, drop 10 % of messages",
+    "r1-1-7 from r1 to r3 is rejected: rule 1, drop 10% of messages",
   ],
   [
     { kind: "overflowed", robot: 0, peer: 1, messageId: "r1-1-7" },
@@ -59,7 +59,7 @@ const CASES: readonly (readonly [object, string])[] = [
   ],
   [
     { kind: "altered", rule: 0, count: 2, ...MESSAGE },
-    "r1-1-7 from r1 to r3 is altered (2): rule 1, drop 10 % of messages",
+    "r1-1-7 from r1 to r3 is altered (2): rule 1, drop 10% of messages",
   ],
   [
     { kind: "refused", robot: 0, peer: 1, messageId: "r2-1-7", reason: "bad checksum" },
@@ -71,7 +71,7 @@ const CASES: readonly (readonly [object, string])[] = [
   [{ kind: "wrote", robot: 0, bytes: 12 }, "r1 writes the file, 12 bytes"],
   [{ kind: "forgot-share", robot: 0 }, "r1 permanently loses its share"],
   [{ kind: "store-forgot" }, "the store loses the winner key"],
-  [{ kind: "paused", robot: 0, rule: 0 }, "r1 pauses: rule 1, drop 10 % of messages"],
+  [{ kind: "paused", robot: 0, rule: 0 }, "r1 pauses: rule 1, drop 10% of messages"],
   [{ kind: "resumed", robot: 0 }, "r1 resumes"],
   [{ kind: "healed" }, "all faults end"],
   [
@@ -87,7 +87,7 @@ test.for(CASES)("formats the step %j", ([step, expected]) => {
   );
 });
 
-test("names the receiver of a message and lists its words after the merge", () => {
+test("shows which robot received a message and which words it knows afterward", () => {
   const step: SimulationStep = { kind: "received", ...MESSAGE, robot: 2, peer: 0, atMs: 1 };
   expect(narrate(step, PLAN)).toBe("     1.000 ms  r3 receives r1-1-7 from r1");
   const then: SimulationStep = { kind: "learned", robot: 2, knows: [0, 1], atMs: 1 };

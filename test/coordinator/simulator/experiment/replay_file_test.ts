@@ -67,7 +67,7 @@ test("writeReplay creates the parent directory but not its ancestors", async () 
   );
 });
 
-test("rejects version 1 replay files of either kind", () => {
+test("rejects version 1 replay files from both the sim and test commands", () => {
   const scenarioFields = { scenario: DEFAULT_SCENARIO, violation: VIOLATION, traceHash: TRACE };
   for (const fields of [scenarioFields, { plan: {}, script: {} }]) {
     expect(parseReplay(JSON.stringify({ version: 1, hearsay: "0.1.0", ...fields }))).toEqual({

@@ -31,7 +31,7 @@ function shrinkWith(run: Simulate) {
   return driveSync(shrink(SCENARIO), (scenario) => trial(scenario, run));
 }
 
-/** Identity function that types an inline simulator. */
+/** Returns `run` unchanged. Exists only to infer the parameter types of an inline function. */
 function simulator(run: Simulate): Simulate {
   return run;
 }
@@ -41,7 +41,7 @@ function outcomeOf(scenario: Scenario, overrides: Partial<SimulationOutcome>): S
 }
 
 describe("shrinking a safety violation", () => {
-  test("keeps the original checker failing even if other checkers fail first in smaller scenarios", () => {
+  test("preserves the original violation even if another checker fails first in smaller scenarios", () => {
     const run = simulator((scenario) => {
       const checkers = scenario.robots > 3 ? ["a"] : scenario.robots > 2 ? ["b", "a"] : ["b"];
       return outcomeOf(scenario, { violations: violations(...checkers) });

@@ -1,5 +1,6 @@
 /**
- * Tests that shrinking keeps only the cause of a failure, needs few attempts and is deterministic.
+ * Tests that shrinking keeps only the cause of a failure, runs few candidate scenarios and is
+ * deterministic.
  */
 import { describe, expect, test } from "vitest";
 
@@ -58,7 +59,7 @@ function failsWhen(condition: (scenario: Scenario) => boolean): Fails {
   return (scenario) => (condition(scenario) ? violation() : undefined);
 }
 
-/** Fails 444 ms after faults end. */
+/** Reports a violation 444 ms after the fault phase ends, if the run lasts that long. */
 const failsLate: Fails = ({ faultsMs, convergenceRoundsMax, gossipMs }) =>
   faultsMs === 1000 && 1000 + convergenceRoundsMax * gossipMs > 1444 ? violation(1444) : undefined;
 
@@ -129,7 +130,7 @@ describe("shrink", () => {
     ]);
   });
 
-  test("narrows a rule's window to the interval that triggers the failure", () => {
+  test("narrows a fault rule's time window to the interval that triggers the failure", () => {
     const { scenario } = shrinkBig(
       failsWhen(({ plan: { rules }, faultsMs }) =>
         rules.some(
@@ -184,7 +185,7 @@ describe("run truncation", () => {
     expect(scenario).toMatchObject({ faultsMs: 446, convergenceRoundsMax: 0 });
   });
 
-  test("keeps enough rounds to reach a violation that occurs after faults end", () => {
+  test("keeps the run long enough to reach a violation that occurs after the fault phase", () => {
     const { scenario } = shrinkBig(failsLate, { mayEndEarly: true });
     expect(scenario).toMatchObject({ faultsMs: 1000, convergenceRoundsMax: 5 });
   });
@@ -195,20 +196,20 @@ describe("run truncation", () => {
   });
 });
 
-test("tries derived seeds if a smaller scenario passes with the original seed", () => {
+test("tries other seeds if a smaller scenario passes with the original seed", () => {
   const { scenario } = shrinkBig(
     failsWhen(({ seed, robots }) => robots === 10 || (seed === "7~3" && robots > 1)),
   );
   expect(scenario).toMatchObject({ seed: "7~3", robots: 2, words: 1 });
 });
 
-test("stops at the smallest failing size and returns undefined for a passing scenario", () => {
+test("stops at the smallest scenario that still fails, and returns undefined for a passing scenario", () => {
   const fails = failsWhen(({ robots }) => robots >= 5);
   expect(shrinkBig(fails).scenario.robots).toBe(5);
   expect(shrink(BIG, () => undefined)).toBeUndefined();
 });
 
-test("is deterministic, bounded, and never runs the same scenario twice", () => {
+test("is deterministic, limits the number of runs and never runs the same scenario twice", () => {
   const seen: string[] = [];
   const fails: Fails = (scenario) => {
     seen.push(JSON.stringify(scenario));

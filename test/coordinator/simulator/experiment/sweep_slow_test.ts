@@ -23,7 +23,7 @@ function fakeSweep(
   return sweep({ simulator: FAKE_SIMULATOR, ...options });
 }
 
-test("matches a sequential loop with one thread and with four", async () => {
+test("gives the same results as a sequential loop, with either one or four threads", async () => {
   const seeds = { first: 3, last: 903 };
   const failing = [700, 5, 904];
   const one = await fakeSweep({ series: series({ failing }), seeds, jobs: 1 });
@@ -41,7 +41,7 @@ test("matches a sequential loop with one thread and with four", async () => {
   expect(four).not.toHaveProperty("died");
 });
 
-test("generates faults per seed in swarm mode and preserves fixed settings", async () => {
+test("generates random faults for each seed in swarm mode without changing settings marked as fixed", async () => {
   const seeds = { first: 1, last: 30 };
   const fixed = ["exchange"] as const;
   const { base } = series();
@@ -93,7 +93,7 @@ test("reports monotonically increasing progress", async () => {
   expect(progress.at(-1)).toBe(40);
 });
 
-test("returns a contiguous prefix of seeds and the next seed when aborted", async () => {
+test("when aborted, returns the results up to the first unfinished seed and the seed to resume from", async () => {
   const abort = new AbortController();
   const seeds = { first: 10, last: 100_000 };
   const result = await fakeSweep({
@@ -101,7 +101,8 @@ test("returns a contiguous prefix of seeds and the next seed when aborted", asyn
     seeds,
     jobs: 3,
     signal: abort.signal,
-    // Wait long enough that the worker with the first chunk has started.
+    // Abort only after 400 seeds, so that the worker assigned the lowest seeds has had time to
+    // start.
     onProgress: ({ done }) => done > 400 && abort.abort(),
   });
   const { tally, next } = result;

@@ -31,7 +31,7 @@ const PLAN: Scenario["plan"] = {
   ],
 };
 
-test("a single-run tally reports that run's trace hash", () => {
+test("reports the run's own trace hash if only one run was added", () => {
   expect(tallyOf([7]).traceHash).toBe(simulate(scenarioOf(7)).traceHash);
   expect(tallyOf([]).traceHash).toBe("0".repeat(16));
   const merged = new Tally();
@@ -85,7 +85,7 @@ test("sums the counters of all runs", () => {
   });
 });
 
-test("counts rule firings by kind and by index", () => {
+test("counts how often fault rules fired, by rule kind and by rule index", () => {
   const { rules, firedByIndex } = tallyOf([1, 2, 3, 4], PLAN);
   expect(Object.fromEntries(rules)).toEqual({
     loss: { runs: 4, fired: 4 },
@@ -94,7 +94,7 @@ test("counts rule firings by kind and by index", () => {
   expect(firedByIndex).toEqual([4, 0, 0]);
 });
 
-test("computes the median, p99 and maximum rounds to convergence", () => {
+test("computes the median, p99 and maximum number of rounds needed to converge", () => {
   const tally = new Tally();
   const outcome = simulate(scenarioOf(1));
   const add = (rounds: number | undefined): void =>
@@ -106,7 +106,7 @@ test("computes the median, p99 and maximum rounds to convergence", () => {
   expect(tally.unconverged).toBe(1);
 });
 
-test("stores only the first violations but counts all failures", () => {
+test("stores a limited number of violations but counts every failure", () => {
   const tally = tallyOf(SEEDS, PLAN);
   expect(tally.failures).toBe(50);
   expect(tally.found).toHaveLength(VIOLATIONS_KEPT_MAX);

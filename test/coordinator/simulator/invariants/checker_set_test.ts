@@ -97,10 +97,13 @@ test("returns at most VIOLATIONS_MAX violations", () => {
   expect(checkers.violations).toHaveLength(VIOLATIONS_MAX);
 });
 
-test.each([0, 1, 2])("sets failed when checker %i reports a violation", (index) => {
-  const stubs = [stubChecker(), stubChecker(), stubChecker()];
-  const checkers = new CheckerSet(stubs);
-  expect(checkers.failed).toBe(false);
-  stubs[index]!.violations.push(violation("a", 1));
-  expect(checkers.failed).toBe(true);
-});
+test.each([0, 1, 2])(
+  "sets the failed property when the checker at index %i reports a violation",
+  (index) => {
+    const stubs = [stubChecker(), stubChecker(), stubChecker()];
+    const checkers = new CheckerSet(stubs);
+    expect(checkers.failed).toBe(false);
+    stubs[index]!.violations.push(violation("a", 1));
+    expect(checkers.failed).toBe(true);
+  },
+);

@@ -19,7 +19,8 @@ function indexes(count: number): number[] {
 }
 
 /**
- * Returns three overlapping shares that cover the secret, optionally followed by a complete share.
+ * Returns the initial words of three robots, which overlap and together cover the secret.
+ * `withComplete` adds a fourth robot that has the whole secret.
  */
 function shares(words: number, withComplete = false): number[][] {
   const three = [0, 1, 2].map((robot) =>
@@ -32,7 +33,10 @@ function createLayout(count: number, of: number[][]) {
   return { words: indexes(count).map(wordAt), shares: of };
 }
 
-/** Share layouts that span one bitset block, span several, or differ only in the last block. */
+/**
+ * Initial word assignments whose bitsets fit in one 32-bit block, span several blocks, or differ
+ * only in the last block.
+ */
 const LAYOUTS = [
   createLayout(12, shares(12)),
   createLayout(12, shares(12, true)),
@@ -122,7 +126,7 @@ test("reports no violation for real robots under random faults", () => {
     }),
     { numRuns: 200 },
   );
-  // Ensure that the runs exercised the quiet period.
+  // Ensure that enough robots reported done for the test to cover that code path.
   expect(done).toBeGreaterThan(50);
 });
 

@@ -19,7 +19,7 @@ function setup() {
   return { checker, robots };
 }
 
-test("passes if all robots are up, complete and done, in any order", () => {
+test("passes if all robots are running, know every word and are done, regardless of their order", () => {
   const { checker, robots } = setup();
   checker.ended(robots.toReversed(), 9);
   expect(violationMessages(checker)).toEqual([]);
@@ -36,7 +36,7 @@ test("lists the problem of each failing robot", () => {
       checker: "convergence",
       atMs: 9,
       robot: -1,
-      what: "every robot must be up, complete and done at the end: r1 lacks 5 of 8 words, r2 is down, r3 is not done",
+      what: "every robot must be running, know every word and be done when the run ends: r1 lacks 5 of 8 words, r2 is down, r3 is not done",
     },
   ]);
 });
@@ -48,7 +48,7 @@ test("attributes the violation to a robot if it is the only one failing", () => 
   expect(checker.violations[0]).toMatchObject({ robot: 1 });
 });
 
-test("treats a crashed robot as down even if its view is passed to ended()", () => {
+test("treats a crashed robot as down even if it is in the list passed to ended()", () => {
   const { checker, robots } = setup();
   checker.generationEnded(robots[1]!);
   checker.ended(robots, 9);

@@ -58,7 +58,7 @@ describe("ExchangeModel replies", () => {
     ["no reply if no update was offered", { wantsUpdate: true, summary: setOf([1, 2, 3]) }, []],
     ["no reply to a message without a summary", pushPull, []],
     [
-      "no reply to an echoed message",
+      "not replying to the robot's own echoed message",
       { ...pushPull, summary: setOf([1]), from: robotId("r1") },
       [],
     ],
@@ -89,7 +89,7 @@ describe("ExchangeModel replies", () => {
       "sent more than one reply",
     ],
     [
-      "a reply to an echoed message",
+      "a reply to the robot's own echoed message",
       { ...pushPull, summary: setOf([1]), from: robotId("r1") },
       [[0, { update: entriesOf(2) }]],
       "replied to its own message",
@@ -197,23 +197,26 @@ describe("ExchangeModel replies", () => {
     [40, 2],
     [59, 2],
     [60, 3],
-  ])("with an update limit of %i bytes, requires a word count of %i", (updateBytesMax, words) => {
-    for (const count of [1, 2, 3]) {
-      const { checker, first } = setup({ updateBytesMax }, [1, 2, 3]);
-      const request = messageFrom(1, { ...pushPull, summary: setOf([]) });
-      checker.receiving(first, request, 5);
-      checker.sent(
-        first,
-        1,
-        messageFrom(0, { update: entriesOf(...[1, 2, 3].slice(0, count)) }),
-        5,
-      );
-      checker.received(first, request, 5);
-      expect(violationMessages(checker).length).toBe(count === words ? 0 : 1);
-    }
-  });
+  ])(
+    "when updates are limited to %i bytes, expects an update to contain %i word(s)",
+    (updateBytesMax, words) => {
+      for (const count of [1, 2, 3]) {
+        const { checker, first } = setup({ updateBytesMax }, [1, 2, 3]);
+        const request = messageFrom(1, { ...pushPull, summary: setOf([]) });
+        checker.receiving(first, request, 5);
+        checker.sent(
+          first,
+          1,
+          messageFrom(0, { update: entriesOf(...[1, 2, 3].slice(0, count)) }),
+          5,
+        );
+        checker.received(first, request, 5);
+        expect(violationMessages(checker).length).toBe(count === words ? 0 : 1);
+      }
+    },
+  );
 
-  test("checks a reply against the state after merging the request", () => {
+  test("validates a reply against the words that the robot knows after merging the incoming message", () => {
     const { checker, first } = setup();
     const request = messageFrom(1, { ...pushPull, summary: setOf([1]), update: entriesOf(4) });
     checker.receiving(first, request, 5);
@@ -224,7 +227,7 @@ describe("ExchangeModel replies", () => {
   });
 });
 
-test("terminates and reports a violation if the bitset keeps returning the same index", () => {
+test("reports a violation instead of looping forever if a buggy bitset keeps returning the same index", () => {
   const { checker, first } = setup();
   first.known = new (class extends Bitset {
     override nextBeyond(): number {

@@ -38,7 +38,7 @@ describe("ExchangeModel ticks", () => {
     ["pull", true, false],
     ["push", false, true],
   ])(
-    "requires a %s exchange to start with a summary and matching flags",
+    "requires the first message of a %s exchange to have a summary and the correct request and offer flags",
     (exchange, wantsUpdate, offersUpdate) => {
       const flags = { wantsUpdate, offersUpdate };
       expect(violationMessages(ticks({ exchange }, [1, { ...OPENING, ...flags }]))).toEqual([]);
@@ -53,7 +53,7 @@ describe("ExchangeModel ticks", () => {
     },
   );
 
-  test("expects fanout messages per tick, capped at the number of peers", () => {
+  test("expects the number of messages per tick to equal the fanout, capped at the number of peers", () => {
     expect(violationMessages(ticks({ fanout: 2 }, [1, OPENING], [2, OPENING]))).toEqual([]);
     expect(violationMessages(ticks({ fanout: 9 }, [1, OPENING], [2, OPENING]))).toEqual([]);
     expect(violationMessages(ticks({ fanout: 1, robots: 1 }))).toEqual([]);
@@ -182,16 +182,19 @@ describe("ExchangeModel outside ticks and message handlers", () => {
 test.each<[string, (checker: ExchangeModel, robot: FakeRobot, request: SecretMessage) => void]>([
   ["was already handled", (checker, robot, request) => checker.received(robot, request, 5)],
   ["caused a crash", (checker) => checker.generationEnded()],
-])("does not treat a tick as a reply to a message that %s", (_name, end) => {
-  const { checker, first } = setup();
-  const request = messageFrom(1);
-  checker.receiving(first, request, 5);
-  end(checker, first, request);
-  checker.ticking(first);
-  checker.sent(first, 2, messageFrom(0, OPENING), 6);
-  checker.ticked(first, 6);
-  expect(violationMessages(checker)).toEqual([]);
-});
+])(
+  "does not mistake a message sent on a tick for a reply to an earlier message that %s",
+  (_name, end) => {
+    const { checker, first } = setup();
+    const request = messageFrom(1);
+    checker.receiving(first, request, 5);
+    end(checker, first, request);
+    checker.ticking(first);
+    checker.sent(first, 2, messageFrom(0, OPENING), 6);
+    checker.ticked(first, 6);
+    expect(violationMessages(checker)).toEqual([]);
+  },
+);
 
 test("eventually detects a summary that was mutated in flight", () => {
   const { checker, first } = setup({ robots: 3 });

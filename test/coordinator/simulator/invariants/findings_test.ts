@@ -20,7 +20,7 @@ function bytes(...of: number[]): Uint8Array {
   return new Uint8Array(of);
 }
 
-test("Findings records only the first violation and never replaces its array", () => {
+test("Findings records only the first violation and keeps the same violations array", () => {
   const findings = new Findings("mine");
   const list = findings.violations;
   findings.report(3, 1, "first");

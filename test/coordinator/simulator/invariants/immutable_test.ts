@@ -59,7 +59,7 @@ test("accepts a panic caused by a conflicting word", () => {
   expect(violationMessages(checker)).toEqual([]);
 });
 
-test("reports a share with incorrect bytes", () => {
+test("reports a robot that starts with a corrupted word", () => {
   const checker = new Immutable(truth());
   const robot = new FakeRobot(1, [4]);
   robot.setBytes(4, FORGED);
@@ -115,7 +115,7 @@ test.each([
   expect(violationMessages(checker)).toEqual(["r2 panicked without receiving a conflicting word"]);
 });
 
-test("does not attribute a panic to a conflict in an earlier generation", () => {
+test("reports a panic if the only conflicting word arrived before the last restart", () => {
   const { checker, robot } = setup(1);
   checker.receiving(robot, messageFrom(0, { update: [{ index: 1, value: FORGED }] }));
   checker.generationEnded(robot, true, 3);
@@ -138,13 +138,13 @@ test("reports an update that is not merged", () => {
   expect(violationMessages(checker)).toEqual(["r2 has an invalid word 3: received but not stored"]);
 });
 
-test("detects words that were not in the update through the word count", () => {
+test("reports a word count mismatch if a robot gains a word that was not in the update", () => {
   const { checker, robot } = setup(1);
   deliverUpdate(checker, robot, entriesOf(3), () => robot.learn(3, 4));
   expect(violationMessages(checker)).toEqual(["r2 reports a word count of 3, but knows 2"]);
 });
 
-test("reports a silently modified word at the end of the run", () => {
+test("detects at the end of the run that a stored word was modified", () => {
   const { checker, robot } = setup(1, 2);
   robot.setBytes(2, FORGED);
   checker.ended([robot], 9);
@@ -153,7 +153,7 @@ test("reports a silently modified word at the end of the run", () => {
   ]);
 });
 
-test("reports a stored word that is not marked as known at the end of the run", () => {
+test("detects at the end of the run that a stored word is not marked as known", () => {
   const { checker, robot } = setup(1, 2);
   robot.setBytes(6, wordAt(6));
   checker.ended([robot], 9);
@@ -195,7 +195,7 @@ test("reports an incorrect word count at the end of the run", () => {
   expect(violationMessages(checker)).toEqual(["r2 reports a word count of 3, but knows 2"]);
 });
 
-test("terminates if the bitset keeps returning the same index", () => {
+test("does not loop forever if a buggy bitset keeps returning the same index", () => {
   const checker = new Immutable(truth());
   const robot = new FakeRobot(1);
   robot.known = new (class extends Bitset {

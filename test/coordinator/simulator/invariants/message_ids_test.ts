@@ -19,7 +19,7 @@ function setup() {
   return { checker, robot, sends };
 }
 
-test("accepts consecutive sequence numbers that restart in each generation", () => {
+test("accepts consecutive sequence numbers that start over after each restart", () => {
   const { checker, robot, sends } = setup();
   for (const seq of [1, 2, 3]) sends({ seq }, seq % 2 === 0 ? 0 : 2);
   robot.generation = 5;
@@ -59,11 +59,14 @@ test("reports a first message whose sequence number is not 1", () => {
   expect(violationMessages(checker)).toHaveLength(1);
 });
 
-test.each([3, 2])("reports a restart from generation 3 into generation %i", (generation) => {
-  const { checker, robot } = setup();
-  robot.generation = generation;
-  checker.generationStarted(robot, 9);
-  expect(violationMessages(checker)).toEqual([
-    `r2 must increase its generation on restart, got ${generation} after 3`,
-  ]);
-});
+test.each([3, 2])(
+  "reports a generation number that goes from 3 to %i on restart instead of increasing",
+  (generation) => {
+    const { checker, robot } = setup();
+    robot.generation = generation;
+    checker.generationStarted(robot, 9);
+    expect(violationMessages(checker)).toEqual([
+      `r2 must increase its generation on restart, got ${generation} after 3`,
+    ]);
+  },
+);

@@ -38,7 +38,7 @@ const HOOKS: Record<string, (checker: Monotone, robot: FakeRobot) => void> = {
   ended: (checker, robot) => checker.ended([robot], 7),
 };
 
-test("accepts a robot that starts with its share and gains words only from updates", () => {
+test("accepts a robot that starts with its assigned words and gains others only from updates", () => {
   const { checker, robot } = setup(1, 2);
   deliverWords(checker, robot, [0, 2, 7]);
   deliverWords(checker, robot, [0, 2]);
@@ -66,7 +66,7 @@ test("allows a robot to merge an update before replying", () => {
 });
 
 describe.each(Object.entries(HOOKS))("%s hook", (_name, callHook) => {
-  test("reports a lost word", () => {
+  test("reports a robot that loses a word without restarting", () => {
     const { checker, robot } = setup(1, 2);
     robot.resetTo(2, 4);
     callHook(checker, robot);
@@ -80,7 +80,7 @@ describe.each(Object.entries(HOOKS))("%s hook", (_name, callHook) => {
     ]);
   });
 
-  test("reports a word that was never received", () => {
+  test("reports a robot that knows a word it never received", () => {
     const { checker, robot } = setup(1, 2);
     robot.learn(5);
     callHook(checker, robot);
@@ -125,7 +125,7 @@ test("reports a word gained after the message handler returned", () => {
   expect(violationMessages(checker)).toHaveLength(1);
 });
 
-test("reports a state change by a message that caused a panic", () => {
+test("reports a robot whose state was changed by the message that made it panic", () => {
   const { checker, robot } = setup(1);
   checker.receiving(robot, messageFrom(1, { update: entriesOf(2, 3) }), 0);
   robot.learn(2);
@@ -134,7 +134,7 @@ test("reports a state change by a message that caused a panic", () => {
 });
 
 test.each([[[1, 2, 3]], [[1]], [[1, 3]], [[]]])(
-  "reports a restart with words %j instead of the share",
+  "reports a robot that restarts with words %j instead of its assigned words",
   (words) => {
     const { checker, robot } = setup(1, 2);
     checker.generationEnded(robot, false, 5);
@@ -147,7 +147,7 @@ test.each([[[1, 2, 3]], [[1]], [[1, 3]], [[]]])(
   },
 );
 
-test("reports a restart with words from a lost share", () => {
+test("reports a robot that restarts with words that a fault had deleted", () => {
   const { checker, robot } = setup(1, 2);
   checker.generationEnded(robot, false, 5);
   checker.forgot(0);
@@ -158,7 +158,7 @@ test("reports a restart with words from a lost share", () => {
   ]);
 });
 
-test("reports a first start with words from a lost share", () => {
+test("reports a robot that starts for the first time with words that a fault had deleted", () => {
   const checker = new Monotone(truth());
   checker.forgot(0);
   checker.generationStarted(new FakeRobot(0, [1]), 9);
@@ -186,7 +186,7 @@ test("ignores an out-of-range index in an update", () => {
   expect(violationMessages(checker)).toEqual([]);
 });
 
-test("reports violations that involve word 0", () => {
+test("reports violations that involve the word at index 0", () => {
   const words = [
     [[0, 1], [], [1], "lost word 0 without restarting"],
     [[1], [0, 2], [1, 2], "did not merge word 0 of an update"],
@@ -203,7 +203,7 @@ test("reports violations that involve word 0", () => {
   }
 });
 
-test("reports a word gained from a message to the previous generation", () => {
+test("reports a word gained from a message that arrived before the robot restarted", () => {
   const { checker, robot } = setup(1);
   checker.receiving(robot, messageFrom(1, { update: entriesOf(5) }), 0);
   checker.generationEnded(robot, false, 1);

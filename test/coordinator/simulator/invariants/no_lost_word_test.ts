@@ -21,11 +21,11 @@ function setup(...shares: number[][]) {
   return { checker, robots };
 }
 
-test("passes while every word is in a running robot or in a share", () => {
+test("passes as long as every word is persisted or known to a running robot", () => {
   const { checker, robots } = setup([0, 1, 2], [3, 4, 5], [6, 7, 0]);
   for (const robot of robots) checker.generationEnded(robot, false, 1);
   for (const robot of robots) checker.generationStarted(robot, 2);
-  // The words of the lost share survive in another robot's memory.
+  // The words that are about to be deleted survive in another robot's memory.
   deliverWords(checker, robots[1]!, [1, 2]);
   checker.forgot(0, 3);
   checker.generationEnded(robots[0]!, false, 4);
@@ -53,7 +53,7 @@ test("reports a crash of the last robot that knows a word", () => {
   ]);
 });
 
-test("reports the loss of word 0", () => {
+test("reports the loss of the word at index 0", () => {
   expect(violationMessages(setup([1, 2], [3, 4, 5], [6, 7]).checker)).toEqual([
     "no robot has word 0 after all robots have started",
   ]);
@@ -65,7 +65,7 @@ test("reports the loss of word 0", () => {
   ]);
 });
 
-test("reports the loss of the last share that contains a word", () => {
+test("reports the deletion of the last persisted copy of a word", () => {
   const { checker, robots } = setup([0, 1, 2], [3, 4, 5], [6, 7, 0]);
   checker.generationEnded(robots[1]!, false, 4);
   checker.forgot(1, 5);
@@ -99,7 +99,7 @@ test("reports a word that is missing once all robots have started", () => {
   expect(violationMessages(checker)).toEqual(["no robot has word 6 after all robots have started"]);
 });
 
-test("defers reporting until every share has been observed or lost", () => {
+test("reports nothing until every robot has either started or lost its initial words", () => {
   const { checker, robots } = setup([0, 1, 2], [3, 4, 5]);
   checker.forgot(1, 1);
   checker.generationEnded(robots[1]!, false, 2);

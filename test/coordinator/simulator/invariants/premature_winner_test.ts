@@ -25,7 +25,7 @@ function setup(...knows: number[]) {
   return { checker, robot, tick };
 }
 
-test("accepts a robot that reports done once after its quiet period and then claims", () => {
+test("accepts a robot that waits for the quiet period, reports done once and then claims the winner key", () => {
   const { checker, robot, tick } = setup(1, 2);
   tick(1090);
   robot.clockMs = 1095;
@@ -46,7 +46,7 @@ test("accepts a robot that reports done once after its quiet period and then cla
   expect(violationMessages(checker)).toEqual([]);
 });
 
-test("restarts the quiet period if the clock jumps back past its start", () => {
+test("restarts the quiet period if the clock jumps back to before the period began", () => {
   const { checker, tick } = setup(...ALL);
   tick(1050);
   tick(400);
@@ -90,23 +90,23 @@ test.each([
   ]);
 });
 
-test("fails if a complete robot does not report done after the quiet period", () => {
+test("fails if a robot with the whole secret does not report done after the quiet period", () => {
   const { checker, tick } = setup(...ALL);
   tick(1099);
   tick(1100);
   expect(violationMessages(checker)).toEqual([
-    "r1 must report done once complete and quiet for 100 ms, but has not after 100 ms",
+    "r1 knows every word and must report done after 100 ms without new words, but has not done so after 100 ms",
   ]);
 });
 
-test("fails if a robot reports done twice in one generation", () => {
+test("fails if a robot reports done twice without restarting", () => {
   const { checker, tick } = setup(...ALL);
   tick(1100, true);
   tick(1200, true);
   expect(violationMessages(checker)).toEqual(["r1 reported done twice in one generation"]);
 });
 
-test("fails if a restarted robot claims before reporting done again", () => {
+test("fails if a restarted robot claims the winner key before reporting done again", () => {
   const { checker, robot, tick } = setup(...ALL);
   tick(1100, true);
   checker.generationStarted(robot);

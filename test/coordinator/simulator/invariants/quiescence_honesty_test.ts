@@ -16,7 +16,7 @@ function setup(...shares: number[][]) {
   return { checker, robots };
 }
 
-test("counts a done report as early if another robot is missing a word", () => {
+test("counts a 'done' report as early if another robot is still missing a word", () => {
   const { checker, robots } = setup([0, 1], [2, 3, 4], [5, 6, 7]);
   const [a, b, c] = robots as [FakeRobot, FakeRobot, FakeRobot];
   deliverWords(checker, a, ALL);
@@ -29,7 +29,7 @@ test("counts a done report as early if another robot is missing a word", () => {
   expect(checker).toMatchObject({ doneCount: 3, earlyCount: 2, violations: [] });
 });
 
-test("does not count a report as early if all robots are complete but not yet done", () => {
+test("does not count a 'done' report as early if all robots know every word, even if some are not done yet", () => {
   const { checker, robots } = setup([0, 1], [2, 3, 4], [5, 6, 7]);
   for (const robot of robots) deliverWords(checker, robot, ALL);
   checker.done(robots[1]!, 1);
@@ -52,7 +52,8 @@ test("treats crashed and unstarted robots as missing words", () => {
   checker.generationEnded(b);
   checker.done(a, 3);
   expect(checker.earlyCount).toBe(2);
-  // Robot c's share is the entire secret, so it counts as complete even while down.
+  // Robot c starts with the entire secret, so it is not considered to be missing words even while
+  // it is down.
   checker.generationEnded(c);
   checker.generationStarted(b);
   checker.done(a, 4);

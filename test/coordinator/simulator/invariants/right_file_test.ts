@@ -39,7 +39,7 @@ test.each([
   ]);
 });
 
-test("fails if a restarted robot writes before reporting done again", () => {
+test("fails if a restarted robot writes the output file before reporting done again", () => {
   const checker = checkFile(SECRET);
   checker.generationStarted(new FakeRobot(2));
   checker.wrote(new FakeRobot(2), new TextEncoder().encode(SECRET), 8);

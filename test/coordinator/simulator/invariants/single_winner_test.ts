@@ -44,7 +44,7 @@ describe("SingleWinner passes when", () => {
       ["r1 done", "r1 won", "r1 crashes", "r1 restarts", "r1 done", "r1 resumed", "r1 writes"],
     ],
     [
-      "the winner crashes after writing and writes again",
+      "the winner writes the file, crashes and writes it again after restarting",
       [
         "r1 done",
         "r1 won",
@@ -57,15 +57,15 @@ describe("SingleWinner passes when", () => {
       ],
     ],
     [
-      "a second robot wins after the key is lost",
+      "a second robot wins after the store loses the winner key",
       ["r1 done", "r1 won", "r1 writes", "key-lost", "r2 done", "r2 won", "r1 lost", "r2 writes"],
     ],
     [
-      "the reply to an earlier claim arrives after the key is lost",
+      "the reply to an earlier claim arrives after the store loses the winner key",
       ["r1 done", "r2 done", "key-lost", "r2 won", "r1 won", "r2 lost"],
     ],
     [
-      "a repeated claim may have been decided before the key was lost",
+      "a repeated claim may have been processed before the store lost the winner key",
       ["r1 done", "r1 won", "key-lost", "r2 done", "r2 won", "r1 won"],
     ],
     [
@@ -74,7 +74,7 @@ describe("SingleWinner passes when", () => {
     ],
     ["there is no file but one robot is not done", ["r1 done", "r2 done", "healed", "ended"]],
     [
-      "there is no file but one robot has restarted",
+      "no file has been written, but a restarted robot is not done yet",
       [...ALL_DONE, "r3 crashes", "r3 restarts", "healed", "ended"],
     ],
     ["there is no file but one robot is down", [...ALL_DONE, "r3 crashes", "healed", "ended"]],
@@ -92,42 +92,42 @@ describe("SingleWinner fails when", () => {
       "at most one robot may win unless the winner key is lost, but r1, r3 won",
     ],
     [
-      "a robot resumes another robot's claim",
+      "a robot resumes as the winner although another robot won",
       ["r1 done", "r3 done", "r1 won", "r3 resumed"],
       "at most one robot may win unless the winner key is lost, but r1, r3 won",
     ],
     [
-      "two robots win after the key is lost",
+      "two robots win after the store loses the winner key",
       ["r1 done", "r1 won", "key-lost", "r1 won", "r1 won", "r2 done", "r2 won"],
       "at most one robot may win unless the winner key is lost, but r1, r2 won",
     ],
     [
-      "three robots win but the key is lost only once",
+      "three robots win although the winner key was lost only once",
       [...ALL_DONE, "key-lost", "r1 won", "r2 won", "r3 won"],
       "at most 2 robots may win when the winner key is lost once, but r1, r2, r3 won",
     ],
     [
-      "a robot writes without claiming",
+      "a robot writes the file without claiming the winner key",
       ["r2 done", "r2 writes"],
       "r2 wrote the file without a valid claim",
     ],
     [
-      "a robot writes after its claim was rejected",
+      "a robot writes the file after failing to claim the winner key",
       ["r1 done", "r2 done", "r1 won", "r2 lost", "r2 writes"],
       "r2 wrote the file without a valid claim",
     ],
     [
-      "a robot writes after losing the key to another robot",
+      "a robot writes the file after losing the winner key to another robot",
       ["r1 done", "r1 won", "key-lost", "r1 lost", "r1 writes"],
       "r1 wrote the file without a valid claim",
     ],
     [
-      "a robot writes using a previous generation's claim",
+      "a restarted robot writes the file without claiming the winner key again",
       ["r1 done", "r1 won", "r1 crashes", "r1 restarts", "r1 writes"],
       "r1 wrote the file without a valid claim",
     ],
     [
-      "a robot writes twice in one generation",
+      "a robot writes the file twice without restarting",
       ["r1 done", "r1 won", "r1 writes", "r1 writes"],
       "r1 wrote the file twice in one generation",
     ],

@@ -5,7 +5,7 @@
  */
 import { expect, test } from "vitest";
 import {
-  RESTART_MS_MAX,
+  RESTART_TIMEOUT_MS,
   Supervision,
 } from "../../../../coordinator/simulator/invariants/supervision.ts";
 import { FakeRobot, deliverWords, violationMessages, truth } from "./fixtures.ts";
@@ -21,15 +21,15 @@ test("passes if every crashed robot restarts in time", () => {
   const { checker, robots, first } = setup();
   checker.generationEnded(first, false, 10);
   // Downtime is unlimited during the fault phase.
-  checker.generationStarted(first, 10 + 2 * RESTART_MS_MAX);
+  checker.generationStarted(first, 10 + 2 * RESTART_TIMEOUT_MS);
   checker.generationEnded(first, true, 30_000);
   checker.healed(40_000);
-  checker.generationStarted(first, 40_000 + RESTART_MS_MAX);
+  checker.generationStarted(first, 40_000 + RESTART_TIMEOUT_MS);
   checker.ended(robots, 60_000);
   expect(violationMessages(checker)).toEqual([]);
 });
 
-test("accepts a rejected message that leaves the state unchanged", () => {
+test("passes if a robot's state is unchanged after it rejects a message", () => {
   const { checker, first } = setup();
   checker.refused(first, 1);
   deliverWords(checker, first, [4, 5]);
@@ -41,7 +41,7 @@ test("accepts a rejected message that leaves the state unchanged", () => {
   expect(violationMessages(checker)).toEqual([]);
 });
 
-test("reports a rejected message that changes the state", () => {
+test("reports a robot whose state changes when it rejects a message", () => {
   const { checker, first } = setup();
   first.learn(6);
   checker.refused(first, 7);
@@ -59,17 +59,17 @@ test("reports a robot that restarts too late", () => {
   const { checker, first } = setup();
   checker.generationEnded(first, false, 10);
   checker.healed(500);
-  checker.generationStarted(first, 501 + RESTART_MS_MAX);
+  checker.generationStarted(first, 501 + RESTART_TIMEOUT_MS);
   expect(violationMessages(checker)).toEqual([
-    `r1 must restart within ${RESTART_MS_MAX} ms after faults end, but took ${RESTART_MS_MAX + 1} ms`,
+    `r1 must restart within ${RESTART_TIMEOUT_MS} ms after faults end, but took ${RESTART_TIMEOUT_MS + 1} ms`,
   ]);
 });
 
-test("measures downtime from the crash if it occurs after faults end", () => {
+test("measures downtime from the time of the crash if a robot crashes after the fault phase", () => {
   const { checker, first } = setup();
   checker.healed(500);
   checker.generationEnded(first, true, 700);
-  checker.generationStarted(first, 700 + RESTART_MS_MAX);
+  checker.generationStarted(first, 700 + RESTART_TIMEOUT_MS);
   expect(violationMessages(checker)).toEqual([]);
 });
 
@@ -95,7 +95,7 @@ test("reports a robot that never started", () => {
   expect(checker.violations[0]).toMatchObject({ robot: 0 });
 });
 
-test("reports overlapping generations of one robot", () => {
+test("reports a robot that starts while its previous instance is still running", () => {
   const { checker, first } = setup();
   checker.generationStarted(first, 5);
   expect(violationMessages(checker)).toEqual([

@@ -23,7 +23,7 @@ export type Hooks = Omit<Checker, "name" | "violations">;
 
 export interface TestClusterOptions {
   readonly words: readonly Uint8Array[];
-  /** Indexes of each robot's words. */
+  /** Indexes of the words that each robot starts with. */
   readonly shares: readonly (readonly number[])[];
   readonly exchange?: Exchange;
   readonly fanout?: number;
@@ -38,7 +38,7 @@ class Member implements RobotView {
   clockMs = 0;
   /** Offset of the robot's clock from virtual time. */
   skewMs = 0;
-  /** Replica of the current generation. */
+  /** The robot's replica, which is replaced on every restart. */
   replica: SecretReplica;
   robot: Robot<Bitset, readonly IndexedValue[]> | undefined;
 
@@ -95,7 +95,7 @@ export class TestCluster implements Effects<Bitset, readonly IndexedValue[]> {
     for (const index of this.members.keys()) this.start(index);
   }
 
-  /** Starts the next generation of a robot. */
+  /** Starts or restarts a robot. */
   start(index: number): void {
     const member = this.members[index]!;
     const { words, exchange, fanout, quietMs } = this.truth;
@@ -152,7 +152,8 @@ export class TestCluster implements Effects<Bitset, readonly IndexedValue[]> {
       this.members[member]!.skewMs = (which - 50) * 7;
     } else if (this.inFlight.length > 0) {
       const { to, message } = this.inFlight[at]!;
-      // Kind 7 duplicates the message, 8 drops it and 11 echoes it to the sender.
+      // Action 7 duplicates the message, action 8 drops it, and action 11 echoes it back to the
+      // sender.
       if (kind !== 7) this.inFlight.splice(at, 1);
       if (kind === 11) this.receive(this.#roster.positionOf(message.from), message);
       else if (kind !== 8) this.receive(to, message);

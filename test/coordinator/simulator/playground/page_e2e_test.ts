@@ -35,7 +35,7 @@ async function open(settings: string): Promise<WatchedPage> {
 }
 
 /** Runs a command copied from the page in a shell. */
-async function inTerminal(command: string): Promise<SimReport> {
+async function runInShell(command: string): Promise<SimReport> {
   const line = command.replace(/^npx hearsay/, '"$NODE" bin/hearsay.mjs');
   const env = { ...process.env, NODE: process.execPath };
   const options = { cwd: ROOT, env };
@@ -50,10 +50,10 @@ describe("playground", () => {
     "robots=12&words=3&cut=100-700&kill=r3:150-400&kill=r9:200-&exchange=push&delayMs=0",
     "robots=300&words=2&seed=3&loss=10",
     "robots=20&words=20&finding=merkle&loss=10&cut=100-400",
-  ])("produces the same trace as its displayed command: %s", async (settings) => {
+  ])("produces the same trace as the command line shown on the page: %s", async (settings) => {
     const { page, errors } = await open(settings);
     const command = (await page.textContent("#command"))!;
-    const report = await inTerminal(command);
+    const report = await runInShell(command);
     expect(await page.textContent("#trace")).toBe(`trace ${report.traceHash}`);
     const [, messages] = /; ([\d,]+) messages/.exec((await page.textContent("#window"))!)!;
     expect(Number(messages!.replace(",", ""))).toBe(report.messages);
@@ -72,7 +72,7 @@ describe("playground", () => {
   });
 
   it("shows a message's content when it is clicked", async () => {
-    // With two robots, every message crosses the center of the ring.
+    // Robots are drawn in a circle, so with two robots every message passes through the center.
     const { page, errors } = await open("robots=2&delayMs=100");
     await page.click("#play");
     await page.keyboard.press("Home");
@@ -87,7 +87,7 @@ describe("playground", () => {
     expect(errors).toEqual([]);
   });
 
-  it("starts, heals and undoes a partition at the playback position", async () => {
+  it("lets the user start, heal and undo a partition at the current playback position", async () => {
     const { page } = await open("robots=20&delayMs=20");
     await page.click("#play");
     await page.keyboard.press("PageDown");
@@ -103,7 +103,7 @@ describe("playground", () => {
     await eventually(async () => (await page.textContent("#trace")) === before);
   });
 
-  it("stays paused on edits and discards a partition that is healed immediately", async () => {
+  it("stays paused when settings change, and discards a partition that is healed immediately", async () => {
     const { page } = await open("robots=20");
     await page.click("#play");
     const pausedAt = await page.textContent("#seconds");
@@ -116,7 +116,7 @@ describe("playground", () => {
     expect(await page.textContent("#seconds")).toBe(pausedAt);
   });
 
-  it("fits the lesson, ring and buttons on a phone screen", async () => {
+  it("fits the tutorial text, cluster diagram and buttons on a phone screen", async () => {
     const viewport = { width: 375, height: 812 };
     const { page, errors } = await openWatched(browser, { viewport });
     await page.goto(PAGE);
@@ -131,7 +131,7 @@ describe("playground", () => {
     expect(errors).toEqual([]);
   });
 
-  it("describes the selected robot from the focused side-by-side run", async () => {
+  it("when runs are shown side by side, describes the selected robot in the run that has focus", async () => {
     const { page, errors } = await open("seed=2&exchange=all");
     await page.click("#play");
     await page.keyboard.press("Home");

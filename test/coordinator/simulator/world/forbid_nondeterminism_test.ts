@@ -47,13 +47,16 @@ async function collectErrors(): Promise<string[]> {
 }
 
 describe("inside a deterministic run", () => {
-  it.each(FORBIDDEN)("%s throws an error that names the replacement", async (name, use) => {
-    expect(await runDeterministicallyAsync(() => errorOf(use))).toMatch(
-      new RegExp(`^${name.replace(".", "\\.")} must not be used .*use node\\.`),
-    );
-  });
+  it.each(FORBIDDEN)(
+    "%s throws an error that suggests a deterministic alternative",
+    async (name, use) => {
+      expect(await runDeterministicallyAsync(() => errorOf(use))).toMatch(
+        new RegExp(`^${name.replace(".", "\\.")} must not be used .*use node\\.`),
+      );
+    },
+  );
 
-  it("the synchronous variant throws with the caller's replacement hint", () => {
+  it("errors thrown inside runDeterministically suggest the alternative given by the caller", () => {
     expect(() => runDeterministically("the seeded generator", () => Math.random())).toThrow(
       /^Math\.random .*: use the seeded generator$/,
     );

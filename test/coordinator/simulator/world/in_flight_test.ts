@@ -39,19 +39,19 @@ test("round-trips every message field for all flag combinations", () => {
   }
 });
 
-test("preserves stored messages across interleaved puts and drops", () => {
+test("preserves stored messages when put() and drop() calls are interleaved", () => {
   fc.assert(
     fc.property(fc.array(fc.boolean(), { maxLength: 1500 }), (puts) => {
       const store = new InFlight<SecretSummary, SecretUpdate>();
       const held = new Map<number, SecretMessage>();
-      let mostHeld = 0;
+      let peakCount = 0;
       for (const [seq, isPut] of puts.entries()) {
         if (isPut || held.size === 0) {
           const sent = message(seq);
           const slot = store.put(seq, seq + 1, sent, undefined);
           expect(held.has(slot)).toBe(false);
           held.set(slot, sent);
-          mostHeld = Math.max(mostHeld, held.size);
+          peakCount = Math.max(peakCount, held.size);
         } else {
           const [slot] = held.keys();
           store.drop(slot!);
@@ -63,7 +63,7 @@ test("preserves stored messages across interleaved puts and drops", () => {
         expect([store.from(slot), store.to(slot)]).toEqual([sent.seq, sent.seq + 1]);
       }
       // Slots are reused, so capacity depends on peak occupancy rather than total traffic.
-      expect(store.capacity).toBeLessThanOrEqual(Math.max(256, 2 * mostHeld));
+      expect(store.capacity).toBeLessThanOrEqual(Math.max(256, 2 * peakCount));
     }),
   );
 });
@@ -99,7 +99,8 @@ test("each inbox is an independent FIFO queue", () => {
         } else {
           const slot = inboxes.take(robot);
           expect(slot).toBe(model[robot]!.shift() ?? -1);
-          // Freeing the slot immediately reuses its link for the free list.
+          // Free the slot right away. This overwrites its `next` pointer, which must not affect the
+          // queue.
           if (slot >= 0) store.drop(slot);
         }
         expect([0, 1, 2].map((index) => inboxes.backlog(index))).toEqual(

@@ -4,22 +4,22 @@ import { describe, expect, test } from "vitest";
 import { runScenario, type Recording, stepsOf } from "./steps.ts";
 
 /** Returns the latency of each delivered message, in milliseconds. */
-function travelTimes(run: Recording): number[] {
+function latenciesMs(run: Recording): number[] {
   const sent = new Map(stepsOf(run, "sent").map((step) => [step.messageId, step.atMs]));
   return stepsOf(run, "received").map((step) => step.atMs - sent.get(step.messageId)!);
 }
 
 describe("Medium", () => {
-  test("delays messages by the base latency plus at most the jitter", () => {
-    const times = travelTimes(runScenario([], { robots: 8, latencyMs: 3, latencyJitterMs: 20 }));
+  test("delays each message by the base latency plus no more than the configured jitter", () => {
+    const times = latenciesMs(runScenario([], { robots: 8, latencyMs: 3, latencyJitterMs: 20 }));
     expect(times.length).toBeGreaterThan(30);
     expect(Math.min(...times)).toBeGreaterThanOrEqual(3);
     expect(Math.max(...times)).toBeLessThan(23);
     expect(Math.max(...times) - Math.min(...times)).toBeGreaterThan(10);
   });
 
-  test("delays messages by exactly the base latency without jitter", () => {
-    for (const timeMs of travelTimes(runScenario([], { latencyMs: 7, latencyJitterMs: 0 }))) {
+  test("delays messages by exactly the base latency when jitter is disabled", () => {
+    for (const timeMs of latenciesMs(runScenario([], { latencyMs: 7, latencyJitterMs: 0 }))) {
       expect(timeMs).toBeCloseTo(7, 6);
     }
   });
@@ -38,7 +38,7 @@ describe("Medium", () => {
     }
   });
 
-  test("returns messages to their sender under an echo rule", () => {
+  test("sends messages back to their sender when an echo fault is active", () => {
     const run = runScenario([{ kind: "echo", rate: 1 }]);
     const own = stepsOf(run, "received").filter(({ robot, peer }) => robot === peer);
     expect(own.length).toBeGreaterThan(10);
@@ -55,7 +55,7 @@ describe("Medium", () => {
     expect(run.outcome.violations).toEqual([]);
   });
 
-  test("counts sent messages, payloads and drops", () => {
+  test("counts sent messages, messages that contain words, and dropped messages", () => {
     const run = runScenario([{ kind: "loss", rate: 0.3 }]);
     const sent = stepsOf(run, "sent");
     expect(run.outcome.messages).toBe(sent.length);

@@ -13,7 +13,7 @@ function runChecked(rules: readonly Rule[], overrides: Partial<Scenario> = {}): 
 }
 
 describe("crash faults", () => {
-  test("a crashed robot restarts with its share after downMs", () => {
+  test("a crashed robot restarts after downMs with only its initial words", () => {
     const run = runChecked([{ kind: "crash", everyMs: 400, downMs: 150, robots: ["r2"] }]);
     const crashes = stepsOf(run, "generation-ended");
     expect(crashes.length).toBeGreaterThan(0);
@@ -42,27 +42,28 @@ describe("crash faults", () => {
     expect(stepsOf(run, "generation-ended").length).toBeGreaterThan(1);
   });
 
-  test("crash-amnesia deletes a share unless it holds the last copy of a word", () => {
+  test("the crash-amnesia fault deletes a robot's initial words unless they include the last copy of a word", () => {
     const rule: Rule = { kind: "crash-amnesia", everyMs: 400, downMs: 50, robots: ["r1"] };
     const run = runChecked([rule]);
     const [forgot] = stepsOf(run, "forgot-share");
     expect(forgot?.robot).toBe(0);
     const starts = stepsOf(run, "generation-started").filter(({ robot }) => robot === 0);
     expect(starts.slice(1).map(({ knows }) => knows)).toEqual(starts.slice(1).map(() => []));
-    // With one copy of each word, no share can be deleted, so the rule never fires.
+    // With only one copy of each word, no robot's words can safely be deleted, so the rule never
+    // fires.
     const single = runChecked([rule], { copies: 1 });
     expect(stepsOf(single, "generation-ended")).toEqual([]);
     expect(single.outcome.fired).toEqual([0]);
   });
 
-  test("power-cut crashes all robots simultaneously", () => {
+  test("the power-cut fault crashes all robots simultaneously", () => {
     const run = runChecked([{ kind: "power-cut", everyMs: 600, downMs: 100 }]);
     const crashes = stepsOf(run, "generation-ended");
     expect(new Set(crashes.map(({ robot }) => robot)).size).toBe(3);
     expect(new Set(crashes.map(({ atMs }) => atMs)).size).toBe(crashes.length / 3);
   });
 
-  test("crash-loop crashes a robot again after the configured number of restarts", () => {
+  test("the crash-loop fault crashes a robot again after each restart, for the configured number of times", () => {
     const run = runChecked([{ kind: "crash-loop", times: 3, downMs: 50, robots: ["r3"] }]);
     const crashes = stepsOf(run, "generation-ended");
     expect(crashes.map(({ robot }) => robot)).toEqual([2, 2, 2, 2]);
@@ -72,7 +73,7 @@ describe("crash faults", () => {
 describe("pause fault", () => {
   const RULE: Rule = { kind: "pause", everyMs: 500, forMs: 250, robots: ["r1"] };
 
-  test("suspends all activity of a robot for forMs", () => {
+  test("suspends all activity of a robot for the configured duration", () => {
     const run = runChecked([RULE]);
     const paused = stepsOf(run, "paused");
     const resumed = stepsOf(run, "resumed");
@@ -99,7 +100,7 @@ describe("pause fault", () => {
   });
 });
 
-test("late-start delays a robot's first start", () => {
+test("the late-start fault delays a robot's first start", () => {
   const run = runChecked([{ kind: "late-start", delayMs: 300, robots: ["r2"] }]);
   const starts = stepsOf(run, "generation-started");
   expect(starts.map(({ robot }) => robot)).toEqual([0, 2, 1]);

@@ -49,7 +49,7 @@ describe("reconciliation strategies", () => {
 });
 
 describe("swarm scenarios", () => {
-  test("produce identical outcomes with shared and per-robot state", () => {
+  test("the outcome is the same whether robots share one state object or each have their own", () => {
     for (let seed = 1; seed <= SEEDS; seed++) {
       const base = { ...DEFAULT_SCENARIO, robots: 2 + (seed % 11), words: 1 + ((seed * 7) % 100) };
       const scenario = swarmScenario(base, String(seed));
@@ -60,7 +60,7 @@ describe("swarm scenarios", () => {
     }
   });
 
-  test("inject no faults after the fault phase and converge before the deadline", () => {
+  test("no faults occur after the fault phase, and robots converge before the deadline", () => {
     let faults = 0;
     for (let seed = 1; seed <= SEEDS; seed++) {
       const scenario = swarmScenario(DEFAULT_SCENARIO, String(seed));
@@ -77,7 +77,7 @@ describe("swarm scenarios", () => {
     expect(faults).toBeGreaterThan(SEEDS * 10);
   });
 
-  test("fire every kind of fault", () => {
+  test("every kind of fault fires at least once", () => {
     const fired = new Map<string, number>(RULE_KINDS.map((kind) => [kind, 0]));
     const wheel = new TimingWheel();
     let seed = 0;
@@ -103,7 +103,7 @@ describe("run termination", () => {
     expect([outcome.done, outcome.generations]).toEqual([3, 3]);
   });
 
-  test("reports a convergence violation at the deadline", () => {
+  test("reports a violation if the robots have not converged by the deadline", () => {
     const { outcome } = runScenario([], { robots: 20, convergenceRoundsMax: 1 });
     expect(outcome.virtualMs).toBe(100);
     expect(outcome.rounds).toBeUndefined();

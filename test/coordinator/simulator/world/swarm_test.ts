@@ -1,4 +1,7 @@
-/** Tests that swarm scenarios are valid, deterministic and cover every kind of fault. */
+/**
+ * Tests that the randomly generated scenarios of swarm testing are valid and deterministic, and
+ * that they cover every kind of fault.
+ */
 import { describe, expect, test } from "vitest";
 
 import {
@@ -29,34 +32,35 @@ function scenarios(
   return Array.from({ length: count }, (_, i) => swarmScenario(base, String(i + 1), fixed));
 }
 
-const MANY = scenarios(500);
+const SCENARIOS = scenarios(500);
 
-/** Counts the scenarios in {@linkcode MANY} by the given property. */
+/** Counts the scenarios in {@linkcode SCENARIOS} by the given property. */
 function histogram<T>(value: (scenario: Scenario) => T): Map<T, number> {
   const counts = new Map<T, number>();
-  for (const scenario of MANY) counts.set(value(scenario), (counts.get(value(scenario)) ?? 0) + 1);
+  for (const scenario of SCENARIOS)
+    counts.set(value(scenario), (counts.get(value(scenario)) ?? 0) + 1);
   return counts;
 }
 
 describe("swarmScenario", () => {
-  test("is deterministic per seed and differs between seeds", () => {
-    expect(scenarios(50)).toEqual(MANY.slice(0, 50));
-    expect(new Set(MANY.map((scenario) => JSON.stringify({ ...scenario, seed: "" }))).size).toBe(
-      500,
-    );
+  test("returns the same scenario for the same seed and different scenarios for different seeds", () => {
+    expect(scenarios(50)).toEqual(SCENARIOS.slice(0, 50));
+    expect(
+      new Set(SCENARIOS.map((scenario) => JSON.stringify({ ...scenario, seed: "" }))).size,
+    ).toBe(500);
   });
 
-  test("matches the golden hash for 500 seeds", () => {
-    expect(hash32(JSON.stringify(MANY))).toBe(-389_958_880);
+  test("generates scenarios for 500 seeds that match a recorded hash", () => {
+    expect(hash32(JSON.stringify(SCENARIOS))).toBe(-389_958_880);
   });
 
   test("covers all 50 fault kinds, with two to eight distinct kinds per plan", () => {
-    const kinds = MANY.flatMap(({ plan }) => plan.rules.map(({ kind }) => kind));
+    const kinds = SCENARIOS.flatMap(({ plan }) => plan.rules.map(({ kind }) => kind));
     expect(RULE_KINDS).toHaveLength(50);
     for (const kind of RULE_KINDS) {
       expect(kinds.filter((each) => each === kind).length, kind).toBeGreaterThan(20);
     }
-    for (const { plan } of MANY) {
+    for (const { plan } of SCENARIOS) {
       const own = plan.rules.map(({ kind }) => kind);
       expect(own.length).toBeGreaterThanOrEqual(2);
       expect(own.length).toBeLessThanOrEqual(8);
@@ -64,8 +68,8 @@ describe("swarmScenario", () => {
     }
   });
 
-  test("generates valid scenarios with known robots and a fault phase of 5 to 15 periods", () => {
-    for (const scenario of MANY) {
+  test("generates valid scenarios that name only existing robots and inject faults for 5 to 15 gossip periods", () => {
+    for (const scenario of SCENARIOS) {
       expect(scenarioSchema.parse(scenario)).toEqual(scenario);
       const names = Array.from({ length: 10 }, (_, i) => `r${i + 1}`);
       for (const name of robotsInPlan(scenario.plan)) expect(names).toContain(name);
@@ -95,7 +99,7 @@ describe("swarmScenario", () => {
     expect(histogram(({ latencyJitterMs }) => latencyJitterMs).size).toBe(4);
   });
 
-  test("preserves fixed settings", () => {
+  test("does not randomize settings that are marked as fixed", () => {
     const base: Scenario = {
       ...DEFAULT_SCENARIO,
       exchange: "push",
@@ -130,7 +134,7 @@ test.for([1, 2, 3, 4, 1000, ROBOTS_MAX])("generates valid scenarios for %d robot
 });
 
 test.for([2, 3, 10])(
-  "lists a proper subset of %d robots without duplicates in each rule",
+  "with %d robots, never generates a rule that lists all robots or lists one twice",
   (robots) => {
     const rules = scenarios(300, { ...DEFAULT_SCENARIO, robots }).flatMap(({ plan }) => plan.rules);
     const lists = rules.flatMap((rule) =>
@@ -144,7 +148,7 @@ test.for([2, 3, 10])(
   },
 );
 
-test("roundsAllowed adds the quiet period and fault phase to the deadline", () => {
+test("roundsAllowed extends the convergence deadline to allow for the quiet period and the fault phase", () => {
   const allowed = roundsAllowed({ ...DEFAULT_SCENARIO, quietMs: 500, faultsMs: 1000 });
   expect(allowed).toBeGreaterThanOrEqual(convergenceRounds(10) + 20);
   expect(

@@ -9,7 +9,7 @@ import {
   WHEEL_US_MAX,
 } from "../../../../coordinator/simulator/world/timing_wheel.ts";
 
-/** Duration of one wheel window. */
+/** Time span covered by the timing wheel's fine-grained level. */
 const WINDOW_US = 65_536;
 
 /** Maximum number of events per batch. */
@@ -49,7 +49,10 @@ function sorted(items: readonly Item[]): Item[] {
   return items.toSorted((a, b) => a.atUs - b.atUs || a.number - b.number);
 }
 
-/** Event times that cover both levels, window boundaries and ties. */
+/**
+ * Generates event times that cover both levels of the wheel, the boundaries between time windows,
+ * and simultaneous events.
+ */
 const TIME = fc.oneof(
   fc.nat(200),
   fc.nat(4 * WINDOW_US),
@@ -75,7 +78,7 @@ test("returns events sorted by time, then by insertion order", () => {
   );
 });
 
-test("keeps the order when handlers schedule new events", () => {
+test("returns events in order even when handlers schedule new events", () => {
   fc.assert(
     fc.property(
       fc.array(fc.nat(WINDOW_US * 3), { minLength: 1, maxLength: 20 }),
@@ -99,7 +102,7 @@ test("keeps the order when handlers schedule new events", () => {
 });
 
 describe("TimingWheel.take", () => {
-  test("excludes events at the end of the span", () => {
+  test("excludes an event that is due exactly spanUs after the first event of the batch", () => {
     const wheel = new TimingWheel();
     const batch = new EventBatch();
     for (const [number, atUs] of [1000, 1099, 1100].entries()) put(wheel, { atUs, number });
@@ -118,7 +121,7 @@ describe("TimingWheel.take", () => {
     expect([batch.size, batch.subjects[0], batch.subjects[7]]).toEqual([8, 32, 39]);
   });
 
-  test("ends a batch at a window boundary", () => {
+  test("does not put events from different time windows in the same batch", () => {
     const wheel = new TimingWheel();
     const batch = new EventBatch();
     put(wheel, { atUs: WINDOW_US - 1, number: 1 });

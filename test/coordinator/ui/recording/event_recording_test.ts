@@ -69,7 +69,7 @@ function at(atMs: number, kind: HearsayEvent["kind"], known?: number): HearsayEv
 }
 
 describe("EventRecording: robots", () => {
-  it("tracks a robot's condition and word count across a crash and restart", () => {
+  it("tracks a robot's state and word count across a crash and restart", () => {
     const { robots } = runOf([
       at(1100, "started", 1),
       at(1300, "died"),

@@ -52,12 +52,13 @@ describe("asynchronous spread model", () => {
     ["pull", { exchange: "pull", plan: { rules: [delay] } }],
     ["loss", { plan: { rules: [{ kind: "loss", rate: 0.3 }, delay] } }],
     ["fanout 3", { fanout: 3, plan: { rules: [delay] } }],
-  ])("matches the simulated mean within 0.1: %s", (_, overrides) => {
+  ])("predicts the simulated fraction of known words to within 0.1: %s", (_, overrides) => {
     const scenario = {
       ...DEFAULT_SCENARIO,
       robots: 100,
       words: 1,
-      // Start with several copies, because the model ignores variance in the first rounds.
+      // Start with several copies of each word, because the model ignores random variation in the
+      // first rounds.
       copies: 5,
       faultsMs: 2000,
       convergenceRoundsMax: 200,

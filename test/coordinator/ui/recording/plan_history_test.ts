@@ -9,7 +9,7 @@ const STARTED_MS = 1000;
 const LOSS: Rule = { kind: "loss", rate: 0.1 };
 const HALF: Rule = { kind: "partition", groups: [["r1"]] };
 const SHORT: Rule = { kind: "cut", from: ["r1"], to: ["r2"], afterMs: 500, untilMs: 700 };
-/** Never takes effect, because the plan is replaced before the rule starts. */
+/** A rule that never takes effect, because the plan is replaced before the rule's start time. */
 const LATE: Rule = { kind: "partition", groups: [["r2"]], afterMs: 1500 };
 
 function historyOf(
@@ -23,7 +23,7 @@ function historyOf(
   return history;
 }
 
-it("records each partition's interval and extends it when the next plan keeps the rule", () => {
+it("records when each partition starts and ends, even if it spans several fault plans", () => {
   const history = historyOf([
     [900, [LOSS, SHORT, LATE]],
     [2000, [HALF]],

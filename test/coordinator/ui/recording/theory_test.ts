@@ -61,7 +61,7 @@ function monteCarloMean(
 
 describe.each(EXCHANGES)("%s", (exchange) => {
   test.each([0, 0.3])(
-    "predicts the Monte Carlo round and payload counts at loss rate %f",
+    "predicts the number of rounds and payload messages of a Monte Carlo simulation at loss rate %f",
     (loss) => {
       for (const robots of [100, 1000]) {
         const probabilities = classicProbabilities(exchange, loss);
@@ -87,7 +87,7 @@ describe.each(EXCHANGES)("%s", (exchange) => {
     }
   });
 
-  test("differs from the leading terms by a constant", () => {
+  test("predicts a round count that differs from the asymptotic formula only by a constant", () => {
     for (const probabilities of [
       classicProbabilities(exchange, 0),
       lossyProbabilities(exchange, 0.3),
@@ -117,7 +117,8 @@ function millionRounds(exchange: Exchange, loss: number): number {
 }
 
 test("matches reference round counts for a million robots", () => {
-  // Medians from independent simulations: 34, 24, 16; at loss rate 0.3: 47, 39, 25.
+  // Independent simulations of push, pull and push-pull took a median of 34, 24 and 16 rounds
+  // without loss, and 47, 39 and 25 rounds with 30% loss.
   expect(millionRounds("push", 0)).toBeCloseTo(34.9, 1);
   expect(millionRounds("pull", 0)).toBeCloseTo(24.1, 1);
   expect(millionRounds("push-pull", 0)).toBeCloseTo(16, 1);
@@ -128,7 +129,8 @@ test("matches reference round counts for a million robots", () => {
 });
 
 test("matches reference message counts for the textbook protocols", () => {
-  // Medians from independent simulations: 14.0, 1.0, 4.3.
+  // Independent simulations of push, pull and push-pull sent a median of 14.0, 1.0 and 4.3 messages
+  // per robot.
   expect(Math.abs(classicPayloads(1e6, "push", 0) - 14)).toBeLessThan(1);
   expect(classicPayloads(1e6, "pull", 0)).toBeCloseTo(1, 3);
   expect(Math.abs(classicPayloads(1e6, "push-pull", 0) - 4.3)).toBeLessThan(0.5);

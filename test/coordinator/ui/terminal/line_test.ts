@@ -38,7 +38,7 @@ test("justify() right-aligns the second part with a gap of at least two columns"
   expect(text(justify([span("left")], [span("right")], 3))).toBe("left  right");
 });
 
-test("wrapItems() breaks between items only", () => {
+test("wrapItems() breaks lines between items and never inside an item", () => {
   const items = ["one", "two", "three"].map((item) => span(item));
   expect(wrapItems(items, 9, ", ").map(text)).toEqual(["one, two", "three"]);
   expect(wrapItems(items, 1, ", ").map(text)).toEqual(["one", "two", "three"]);

@@ -17,7 +17,7 @@ function setUp(columns = 20, rows = 8) {
 }
 
 describe("Painter", () => {
-  test("draws below existing output and leaves the cursor after the block", () => {
+  test("draws below existing output and leaves the cursor below the drawn lines", () => {
     const { screen, painter, paint, shown: visibleLines } = setUp();
     screen.write("$ hearsay run\r\n");
     paint("one", "two");
@@ -50,7 +50,7 @@ describe("Painter", () => {
     expect(writes[0]!.endsWith("\u001b[?2026l")).toBe(true);
   });
 
-  test("resizes the block when the number of lines changes", () => {
+  test("grows or shrinks the drawn area when the number of lines changes", () => {
     const { paint, shown: visibleLines, screen } = setUp();
     paint("one");
     paint("one", "two", "three");
@@ -76,7 +76,7 @@ describe("Painter", () => {
     expect(screen.scrolledOff).toEqual(["a", "b", "c"]);
   });
 
-  test("erases characters typed below the block", () => {
+  test("erases characters that the user typed below the drawn lines", () => {
     const { screen, paint, shown: visibleLines } = setUp();
     paint("one", "two");
     screen.write("^C");
@@ -85,7 +85,7 @@ describe("Painter", () => {
     expect(screen.cursor).toEqual({ row: 2, column: 0 });
   });
 
-  test("printAbove() inserts a permanent line above the block", () => {
+  test("printAbove() inserts a permanent line above the area that is redrawn", () => {
     const { painter, paint, shown: visibleLines } = setUp();
     painter.printAbove("note 1");
     paint("one", "two");
@@ -105,7 +105,7 @@ describe("Painter", () => {
     expect(screen.cursor).toEqual({ row: 3, column: 0 });
   });
 
-  test("leave() keeps the current block and starts a new one below it", () => {
+  test("leave() keeps the current lines on screen and draws the next frame below them", () => {
     const { painter, paint, shown: visibleLines } = setUp();
     paint("one");
     painter.leave();

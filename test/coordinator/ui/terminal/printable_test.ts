@@ -54,12 +54,12 @@ describe("hexdump()", () => {
 });
 
 describe("ranges()", () => {
-  test("merges consecutive indexes", () => {
+  test("merges consecutive indexes into ranges", () => {
     expect(ranges([0, 1, 2, 4, 7, 8])).toBe("0-2,4,7-8");
     expect(ranges([])).toBe("");
   });
 
-  test("ends with an ellipsis when the range limit is exceeded", () => {
+  test("ends with an ellipsis when there are too many ranges", () => {
     expect(ranges([0, 2, 4, 6], 3)).toBe("0,2,4,…");
     expect(ranges([0, 2, 4, 5, 6], 3)).toBe("0,2,4-6");
   });

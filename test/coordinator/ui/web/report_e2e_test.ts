@@ -50,7 +50,7 @@ describe("hearsay sim --report", () => {
     expect(errors).toEqual([]);
   });
 
-  it("shows the number of running nodes for a system that does not track words", async () => {
+  it("shows the number of running nodes instead of word progress for a system that has no secret", async () => {
     const file = join(tempDirectory(), "run.html");
     const { code } = await hearsay(["sim", "--system", "mesh", "--robots", "3", "--report", file]);
     expect(code).toBe(0);
@@ -61,7 +61,7 @@ describe("hearsay sim --report", () => {
 });
 
 describe("results.html", () => {
-  it("replays node kills and restarts", async () => {
+  it("shows nodes being killed and restarted during playback", async () => {
     const messages = [event(0, 1, "sent"), event(0, 1.5, "received")];
     const page = await renderPage({ outcome: outcomeOf(HISTORY), reportText: "", messages });
     const file = join(tempDirectory(), "results.html");

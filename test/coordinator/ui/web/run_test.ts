@@ -21,7 +21,7 @@ function body(): string {
 }
 
 describe("Run", () => {
-  it("returns each robot's condition and word count at any time", () => {
+  it("returns each robot's state and word count at any point in time", () => {
     const change = fc.record({
       stepUs: fc.nat(100_000),
       robot: fc.nat(2),
@@ -49,7 +49,7 @@ describe("Run", () => {
     );
   });
 
-  it("finds in-flight messages across block boundaries", () => {
+  it("finds in-flight messages whose send and arrival are recorded in different blocks", () => {
     const run = new Run(FACTS);
     const writer = new BlockWriter();
     const count = 3000;
@@ -89,7 +89,7 @@ describe("ring layout", () => {
     );
   });
 
-  it("separates contiguous partition groups but not interleaved groups", () => {
+  it("moves the sides of a partition apart unless their robots alternate around the ring", () => {
     const layout = layOutRing(100, 600);
     const halves = separateGroups(
       layout,

@@ -1,4 +1,4 @@
-/** Tests how verdicts and metrics are aggregated across seeds and rows. */
+/** Tests how verdicts and metrics are aggregated across seeds and challenges. */
 import { describe, expect, it } from "vitest";
 
 import {
@@ -20,23 +20,23 @@ function result(seeds: number, ...done: SeedResult[]): ChallengeResult {
 }
 
 describe("challenge verdicts", () => {
-  it("gives a row the worst verdict of its seeds", () => {
+  it("gives a challenge the worst verdict among its runs", () => {
     expect(verdictOf(result(2, seed(true), seed(true)))).toBe(true);
     expect(verdictOf(result(2, seed(true), seed("unknown")))).toBe("unknown");
     expect(verdictOf(result(3, seed(true), seed("unknown"), seed(false)))).toBe(false);
   });
 
-  it("marks an unfinished row as unknown unless a seed has already failed", () => {
+  it("marks an unfinished challenge as unknown unless a run has already failed", () => {
     expect(verdictOf(result(2, seed(true)))).toBe("unknown");
     expect(verdictOf(result(1))).toBe("unknown");
     expect(verdictOf(result(2, seed(false)))).toBe(false);
   });
 
-  it("fails a row whose program is missing", () => {
+  it("fails a challenge whose program is missing", () => {
     expect(verdictOf({ ...result(1), missing: "gone" })).toBe(false);
   });
 
-  it("gives the matrix the worst verdict of its rows, or unknown if it is empty", () => {
+  it("returns the worst verdict of all challenges, or unknown if there are none", () => {
     const good = result(1, seed(true));
     expect(verdictOfAll([good, good])).toBe(true);
     expect(verdictOfAll([good, result(1)])).toBe("unknown");

@@ -1,4 +1,7 @@
-/** Tests adding extra faults to a row's plan and relaxing the targets that they invalidate. */
+/**
+ * Tests adding extra faults to a challenge and disabling the targets that cannot be met under those
+ * faults.
+ */
 import { describe, expect, it } from "vitest";
 
 import {
@@ -33,7 +36,7 @@ describe("addFaults()", () => {
     expect(addFaults(PLAN, { survives: ALL_FAULT_KINDS }, same)).toBe(PLAN);
   });
 
-  it("adds only the faults that the row tolerates", () => {
+  it("adds only the faults that the challenge's program tolerates", () => {
     const all = { nemesis: ["kill", "one-way"] as const, loss: 0.1, duplicate: 0.2 };
     expect(addFaults(PLAN, { survives: ["one-way", "duplicate"] }, all)).toMatchObject({
       nemesis: { faults: ["partition", "one-way"] },
@@ -59,19 +62,19 @@ describe("addFaults()", () => {
     expect(withFault("pause").availability).toBeUndefined();
   });
 
-  it("changes the nemesis interval only if the plan has nemesis faults", () => {
+  it("changes the fault interval only if the plan includes --nemesis faults", () => {
     const quick = { ...NONE, nemesisIntervalMs: 1000 };
     const { nemesis, expectations } = addFaults(PLAN, { survives: [] }, quick);
     expect(nemesis).toEqual({ faults: ["partition"], intervalMs: 1000 });
     expect(expectations).toEqual([]);
-    const calm = { ...PLAN, nemesis: { faults: [], intervalMs: 10_000 } };
-    expect(addFaults(calm, { survives: [] }, quick)).toBe(calm);
+    const faultFreePlan = { ...PLAN, nemesis: { faults: [], intervalMs: 10_000 } };
+    expect(addFaults(faultFreePlan, { survives: [] }, quick)).toBe(faultFreePlan);
   });
 });
 
 describe("faultsOf()", () => {
-  it("lists nemesis and link faults", () => {
+  it("lists both --nemesis faults and message faults", () => {
     expect(faultsOf(DEFAULT_PLAN)).toBe("");
-    expect(faultsOf({ ...PLAN, faults: badLinks(0.1) })).toBe("partition, drop 10 % of messages");
+    expect(faultsOf({ ...PLAN, faults: badLinks(0.1) })).toBe("partition, drop 10% of messages");
   });
 });

@@ -25,7 +25,7 @@ function lineOf({
   return `| ${id} | ${title} | \`${[program, ...args].join(" ")}\` | \`${flags}\` | ${goal} | ${all} |`;
 }
 
-it("docs/glomers.md lists exactly the defined rows, in order", () => {
+it("docs/glomers.md lists exactly the defined challenges, in order", () => {
   const [, after = ""] = readFileSync(PAGE, "utf8").split("## The matrix");
   const [matrix = ""] = after.split("\n## ");
   const lines = matrix.split("\n").filter((line) => /^\| [\da-z]/.test(line));

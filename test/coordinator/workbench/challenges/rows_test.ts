@@ -1,4 +1,4 @@
-/** Tests that the challenge rows match the official Gossip Glomers settings. */
+/** Tests that the challenge definitions match the official Gossip Glomers settings. */
 import { describe, expect, it } from "vitest";
 
 import { planOfRow, type RowRequest } from "../../../../cli/glomers/plan.ts";
@@ -105,7 +105,7 @@ describe("official challenges", () => {
     },
   );
 
-  it("defines performance targets for 3d, 3e and 5c", () => {
+  it("defines performance targets for challenges 3d, 3e and 5c", () => {
     const targets = ROWS.filter(({ target }) => target !== undefined).map(({ id }) => id);
     expect(targets).toEqual(expect.arrayContaining(["3d", "3e", "5c"]));
     expect(planOf("3d").expectations).toContainEqual({
@@ -121,12 +121,12 @@ describe("official challenges", () => {
   });
 });
 
-describe("every row", () => {
+describe("every challenge", () => {
   it.each(ROWS)("$id uses only known faults and Maelstrom flags", (row) => {
     expect((row.survives ?? []).filter((each) => !ALL_FAULT_KINDS.includes(each))).toEqual([]);
     const flags = row.flags.split(" ").filter((word) => word.startsWith("-"));
     expect(flags.filter((flag) => !MAELSTROM_FLAGS.has(flag))).toEqual([]);
-    // A row must not inject a fault that its program does not tolerate.
+    // A challenge must not inject a fault that its program does not tolerate.
     const { nemesis } = planOf(row.id);
     expect(
       nemesis.faults.filter((fault) => !(row.survives ?? ALL_FAULT_KINDS).includes(fault)),
@@ -154,7 +154,7 @@ describe("every row", () => {
   });
 });
 
-/** The `maelstrom test` flags that rows may use. */
+/** The `maelstrom test` flags that challenges may use. */
 const MAELSTROM_FLAGS = new Set([
   "-w",
   "--node-count",
@@ -169,7 +169,7 @@ const MAELSTROM_FLAGS = new Set([
 ]);
 
 describe("program arguments", () => {
-  it("selects the arguments for the delivery mode", () => {
+  it("selects the program's arguments according to the delivery mode", () => {
     const [row] = rowsNamed(["3d"]);
     const argsOf = (delivery: Delivery): readonly string[] =>
       planOfRow(row!, "1", { ...NO_FAULTS, delivery }).args;
@@ -191,7 +191,7 @@ describe("program arguments", () => {
 const ids = (...patterns: string[]): string[] => rowsNamed(patterns).map(({ id }) => id);
 
 describe("rowsNamed()", () => {
-  it("matches ids and wildcards and returns rows in matrix order", () => {
+  it("matches IDs and wildcards, and returns challenges in definition order", () => {
     expect(ids("3e", "3d")).toEqual(["3d", "3e"]);
     expect(ids("3*")).toEqual(["3a", "3b", "3c", "3d", "3e"]);
     expect(ids("6b")).toEqual(["6b"]);

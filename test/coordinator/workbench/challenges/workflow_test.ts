@@ -1,4 +1,7 @@
-/** Tests that the glomers workflow stays consistent with the challenge rows and CLI options. */
+/**
+ * Tests that the Gossip Glomers CI workflow stays consistent with the challenge definitions and CLI
+ * options.
+ */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
@@ -26,7 +29,7 @@ const { jobs } = parse(readFileSync(join(ROOT, ".github/workflows/glomers.yml"),
 const commandsOf = ({ steps }: Job): string => steps.map(({ run = "" }) => run).join("\n");
 
 describe.each(Object.entries(jobs))("workflow job %s", (_name, job) => {
-  it("runs every challenge row", () => {
+  it("runs every challenge", () => {
     expect(job.strategy.matrix.row).toEqual(ROWS.map(({ id }) => id));
   });
 

@@ -33,7 +33,7 @@ test("treats a fractional goal as an inclusive lower bound", () => {
   expect(availability(historyOf(3, 1), "compat", 0.8).valid).toBe(false);
 });
 
-test("rounds the fraction to float32 in compat mode only", () => {
+test("rounds the success fraction to float32 only in compat mode", () => {
   const history = historyOf(9, 1);
   expect(availability(history, "compat", 0.9)).toMatchObject({
     valid: false,
@@ -42,8 +42,9 @@ test("rounds the fraction to float32 in compat mode only", () => {
   expect(availability(history, "strict", 0.9)).toMatchObject({ valid: true, okFraction: 0.9 });
 });
 
-test("matches the fractions that Maelstrom recorded", () => {
-  // Operation count, ok count and fraction from the runs kf-all, kf-clj-part and kf-split.
+test("computes the same availability as recorded Maelstrom runs", () => {
+  // Total operations, successful operations and success fraction from three recorded Maelstrom runs
+  // (kf-all, kf-clj-part and kf-split).
   const recorded = [
     [942, 937, 0.99469215],
     [485, 478, 0.98556703],

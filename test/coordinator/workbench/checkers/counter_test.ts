@@ -52,7 +52,7 @@ test("strict mode differs from Maelstrom only on violations of its extra rules",
   expect(tally(changed)).toEqual({ "true to false": 62 });
 });
 
-test("includes ok adds, excludes failed adds and treats indeterminate adds as optional", () => {
+test("counts successful increments, ignores failed ones and treats indeterminate ones as optional", () => {
   const history = [add(10), add(100, "fail"), add(3, "info"), add(1, "info")].flat();
   const { acceptable } = counter([...history, ...finalRead(13)], "compat");
   expect(acceptable).toEqual([
@@ -68,7 +68,7 @@ test("includes ok adds, excludes failed adds and treats indeterminate adds as op
     expect(counter([...history, ...finalRead(value)], "compat").valid).toBe(valid);
 });
 
-test("treats an incomplete add as indeterminate", () => {
+test("treats an increment that never completed as indeterminate", () => {
   const history = [...finalRead(5), ...add(5).slice(0, 1)];
   expect(counter(history, "compat").acceptable).toEqual([
     [0, 0],
@@ -93,7 +93,7 @@ test("compat mode checks only final reads", () => {
   expect(counter([...add(2), ...read(99)], "compat").valid).toBe(true);
 });
 
-test("strict mode rejects a read that is not a sum of adds invoked so far", () => {
+test("strict mode rejects a value that the increments invoked so far cannot produce", () => {
   expect(checkStrict(add(2), read(3), add(1), finalRead(3))).toEqual([
     false,
     ["impossible-read 3"],
@@ -108,7 +108,7 @@ test("strict mode rejects a read that is not a sum of adds invoked so far", () =
   ]);
 });
 
-test("strict mode accepts stale reads and reads of pending adds", () => {
+test("strict mode accepts stale reads and reads that include pending increments", () => {
   expect(checkStrict(add(2), add(3), read(0), read(3), finalRead(5))).toEqual([true, []]);
   const [begin, end] = add(2);
   expect(checkStrict([begin!], read(2), [end!], finalRead(2))).toEqual([true, []]);
@@ -140,14 +140,14 @@ test("throws on a non-integer delta", () => {
   );
 });
 
-test("represents 20,000 small indeterminate adds as one exact range", () => {
+test("represents the possible sums of 20,000 small indeterminate increments as one exact range", () => {
   const history = Array.from({ length: 20_000 }, (_, at) => add((at % 10) - 5, "info")).flat();
   const { acceptable, exact } = counter([...history, ...finalRead(-3)], "strict");
   expect(acceptable).toEqual([[-30_000, 20_000]]);
   expect(exact).toBe(true);
 });
 
-test("returns unknown for an in-range read once the range limit is exceeded", () => {
+test("returns unknown for a plausible read when there are too many possible sums to track exactly", () => {
   const apart = Array.from({ length: 40 }, (_, at) => add(3 * 2 ** at, "info")).flat();
   const check = (value: number) => counter([...apart, ...finalRead(value)], "compat");
   expect(check(4)).toMatchObject({ valid: "unknown", exact: false });
@@ -155,7 +155,7 @@ test("returns unknown for an in-range read once the range limit is exceeded", ()
   expect(check(2 ** 42).valid).toBe(false);
 });
 
-test("the acceptable ranges contain exactly the subset sums", () => {
+test("accepts exactly the values that some subset of the increments can produce", () => {
   const deltas = fc.array(fc.integer({ min: -9, max: 9 }), { maxLength: 9 });
   fc.assert(
     fc.property(deltas, fc.integer({ min: -5, max: 5 }), (indeterminate, acknowledged) => {

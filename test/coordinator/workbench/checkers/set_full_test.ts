@@ -86,7 +86,7 @@ test("reports an element missing from the last read as lost, with its latency", 
   expect(lostLatencies?.["0.5"]).toBe(1);
 });
 
-test("reports an element that appears late as stale but stable", () => {
+test("reports an element that appears late as stale rather than lost", () => {
   const times = [0, 1, 5, 6, 7, 8].map((ms) => ms * 1e6);
   const history = [added(7), read([]), read([7])]
     .flat()
@@ -111,11 +111,11 @@ test("lists stale elements by descending latency, with ties in reverse order", (
   expect(worstStale.map(({ element }) => element)).toEqual([9, 8, 7, 6, 5, 4, 3, 2]);
 });
 
-test("counts an absence only in reads invoked after the element is known", () => {
+test("treats an element as missing only in reads invoked after it was acknowledged or seen", () => {
   const [begin, end] = read([]);
   const concurrent = setFull([begin!, ...added(1, 1), end!], "compat");
   expect(concurrent).toMatchObject({ valid: "unknown", neverRead: [1], lostCount: 0 });
-  // A read makes the element known even if its add was never acknowledged.
+  // Reading an element proves that it was added, even if the add was never acknowledged.
   const unanswered = done(1, "broadcast", 1, 1, "info");
   const seen = setFull([unanswered, read([1]), read([])].flat(), "compat");
   expect(seen).toMatchObject({ valid: false, lost: [1] });
@@ -126,7 +126,7 @@ test("accepts an indeterminate add that is never read", () => {
   expect(setFull(history, "strict")).toMatchObject({ valid: true, neverRead: [1], stableCount: 1 });
 });
 
-test("returns unknown when no element is stable", () => {
+test("returns unknown when no element is confirmed to have stayed in the set", () => {
   expect(setFull([], "compat").valid).toBe("unknown");
   expect(setFull(added(1), "strict").valid).toBe("unknown");
   expect(setFull([...added(1), ...done(0, "read", null, null, "fail")], "strict").valid).toBe(
@@ -156,7 +156,7 @@ test("strict mode rejects elements read before any add is invoked", () => {
   expect(violations(added(1), [begin!], read([1, 2]), [end!])).toEqual([]);
 });
 
-test("strict mode rejects a read of an element whose adds all failed", () => {
+test("strict mode rejects a read of an element if every attempt to add it failed", () => {
   const failed = done(0, "broadcast", 2, 2, "fail");
   expect(violations(added(1), failed, read([1, 2]))).toEqual(["failed-yet-read [2]"]);
   const indeterminate = done(1, "broadcast", 2, 2, "info");
@@ -166,7 +166,7 @@ test("strict mode rejects a read of an element whose adds all failed", () => {
 
 test("strict mode rejects an element that disappears between one process's reads", () => {
   expect(violations(added(1), read([1]), read([]), read([1]))).toEqual(["forgotten [1]"]);
-  // A phantom element may disappear without a second violation.
+  // An element that was never added is reported once, and not again when it disappears.
   expect(violations(added(1), read([1, 9]), read([1]))).toEqual(["phantom [9]"]);
   // A different process reads from a different node, which may lag.
   expect(violations(added(1), read([1]), read([], 1), read([1]))).toEqual([]);
@@ -181,7 +181,7 @@ test("strict mode rejects a final read that omits a known element", () => {
   expect(violations([begin!], added(1), [end!], read([1]))).toEqual([]);
 });
 
-test("throws on an ok read that is not an array", () => {
+test("throws if a successful read does not return an array", () => {
   expect(() => setFull(read(7), "compat")).toThrow(
     "invalid history at event 1: an ok read must return an array",
   );
@@ -213,7 +213,7 @@ test("accepts histories from a correct replicated G-set in both modes", () => {
   );
 });
 
-test("matches a naive implementation of the definition", () => {
+test("finds the same stable and lost elements as a naive reference implementation", () => {
   const event = fc.record({ add: fc.boolean(), process: fc.nat(4), kept: fc.nat() });
   fc.assert(
     fc.property(fc.array(event, { maxLength: 40 }), (events) => {

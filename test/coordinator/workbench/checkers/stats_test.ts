@@ -27,7 +27,7 @@ test("counts completions per operation, sorted by name", () => {
   });
 });
 
-test("is invalid if a non-exempt operation never succeeds", () => {
+test("reports an invalid history if an operation type never succeeds, unless that type is exempt", () => {
   const history = [...done(0, "read", null), ...done(0, "crash", null, null, "info")];
   expect(stats(history).valid).toBe(false);
   const { valid, byF } = stats(history, ["crash"]);

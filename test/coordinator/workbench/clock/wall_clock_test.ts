@@ -96,7 +96,7 @@ describe("WallClock", () => {
     expect(clock.waiting).toBe(0);
   });
 
-  it("discards canceled timers, and all timers after stop()", async () => {
+  it("does not fire canceled timers, and fires no timers after stop()", async () => {
     const done: string[] = [];
     const cancel = clock.at(0, () => void done.push("cancelled"));
     clock.at(clock.nowNs() + 5 * NS_PER_MS, () => void done.push("stopped"));
@@ -113,7 +113,7 @@ describe("WallClock", () => {
 });
 
 describe("TimerQueue", () => {
-  it("returns uncanceled timers in stable deadline order", () => {
+  it("returns pending timers by deadline, breaking ties in insertion order", () => {
     const entry = fc.record({ dueNs: fc.nat({ max: LATEST_NS }), isCancelled: fc.boolean() });
     fc.assert(fc.property(fc.array(entry), assertStableOrder));
   });

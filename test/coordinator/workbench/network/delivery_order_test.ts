@@ -76,8 +76,8 @@ describe("maelstrom delivery", () => {
   });
 
   it("does not block messages to other receivers", async () => {
-    const elsewhere = { ...CLIENT, to: "n1" };
-    expect(await arrivalsOf("maelstrom", SLOW, elsewhere)).toEqual(["client 10", "slow 100"]);
+    const toOtherNode = { ...CLIENT, to: "n1" };
+    expect(await arrivalsOf("maelstrom", SLOW, toOtherNode)).toEqual(["client 10", "slow 100"]);
   });
 });
 
@@ -102,7 +102,7 @@ function flood(node: Node): void {
   node.on<{ message: unknown }>("gossip", ({ src, body }) => learn(body.message, src));
 }
 
-describe("flooding on a 25-node tree at rate 100 with 100 ms latency", () => {
+describe("flooding a 25-node tree at 100 operations per second with 100 ms latency", () => {
   const plan: TestPlan = {
     ...DEFAULT_PLAN,
     workload: "broadcast",
@@ -119,7 +119,7 @@ describe("flooding on a 25-node tree at rate 100 with 100 ms latency", () => {
     return outcome.latencies.find(({ f, type }) => f === "read" && type === "ok")!.quantilesMs;
   };
 
-  it("has zero read latency with exact delivery", async () => {
+  it("completes reads instantly with --delivery exact", async () => {
     expect((await readLatencies("exact"))["1"]).toBeLessThan(0.001);
   });
 

@@ -1,4 +1,4 @@
-/** Tests the timing of nemesis faults and the shapes of partitions. */
+/** Tests the timing of random faults and the kinds of partitions generated. */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
@@ -40,11 +40,11 @@ describe("nemesisSchedule", () => {
   });
 
   it("starts partitions immediately but delays kills and pauses", () => {
-    const begins = FAULT_KINDS.map((fault) => scheduleOf([fault])[0]!.atNs > 0);
-    expect(begins).toEqual([false, false, true, true]);
+    const isDelayed = FAULT_KINDS.map((fault) => scheduleOf([fault])[0]!.atNs > 0);
+    expect(isDelayed).toEqual([false, false, true, true]);
   });
 
-  it("matches Maelstrom's rate of about three partitions in 20 s at a 4 s interval", () => {
+  it("schedules about three partitions in 20 s when the interval is 4 s, as Maelstrom does", () => {
     const nemesis = { faults: ["partition" as const], intervalMs: 4000 };
     const cuts = Array.from({ length: 1000 }, (_, seed) => {
       const plan = { ...DEFAULT_PLAN, nemesis, seed: String(seed), timeLimitMs: 20_000 };
@@ -73,7 +73,7 @@ describe("nemesisSchedule", () => {
     }
   });
 
-  it("kills the node of a single-node cluster", () => {
+  it("kills the only node in a single-node cluster", () => {
     const nemesis = { faults: ["kill" as const], intervalMs: 1000 };
     const [first] = nemesisSchedule({ ...DEFAULT_PLAN, nodes: ["n0"], nemesis });
     expect(first?.nodes).toEqual(["n0"]);
@@ -134,20 +134,23 @@ describe("randomPartition", () => {
     [8, 5],
     [10, 6],
     [25, 13],
-  ])("gives each node in a ring of %i a distinct majority of %i", (count, majoritySize) => {
-    const nodes = Array.from({ length: count }, (_, i) => `n${i}`);
-    const rings = Array.from({ length: 50 }, (_, seed) =>
-      randomPartition(nodes, false, seededRandom(String(seed))),
-    ).filter(({ what }) => what.startsWith("majorities-ring"));
-    expect(rings.length).toBeGreaterThan(0);
-    for (const { cuts } of rings) {
-      const majorities = [...reachableSenders(nodes, cuts).values()];
-      expect(majorities.map(({ length }) => length)).toEqual(nodes.map(() => majoritySize));
-      expect(new Set(majorities.map(String)).size).toBe(count);
-    }
-  });
+  ])(
+    "lets each node in a %i-node ring receive from a different majority of %i nodes",
+    (count, majoritySize) => {
+      const nodes = Array.from({ length: count }, (_, i) => `n${i}`);
+      const rings = Array.from({ length: 50 }, (_, seed) =>
+        randomPartition(nodes, false, seededRandom(String(seed))),
+      ).filter(({ what }) => what.startsWith("majorities-ring"));
+      expect(rings.length).toBeGreaterThan(0);
+      for (const { cuts } of rings) {
+        const majorities = [...reachableSenders(nodes, cuts).values()];
+        expect(majorities.map(({ length }) => length)).toEqual(nodes.map(() => majoritySize));
+        expect(new Set(majorities.map(String)).size).toBe(count);
+      }
+    },
+  );
 
-  it("generates every partition shape", () => {
+  it("generates every type of partition", () => {
     const shapes = new Set(
       Array.from({ length: 200 }, (_, seed) =>
         randomPartition(NODES, false, seededRandom(String(seed))).what.replace(/:.*/, ""),

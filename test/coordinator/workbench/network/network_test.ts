@@ -61,7 +61,7 @@ describe("latency", () => {
     expect(at).toEqual({ 0: 100, 1: 100, 2: 100, 3: 0, 4: 0 });
   });
 
-  it("delays a node's message even if src names a client", async () => {
+  it("delays a node's message even if the node uses a client's name as src", async () => {
     const { send, settle, arrivals } = createNetwork({
       latency: { meanMs: 100, distribution: "constant" },
     });
@@ -98,7 +98,7 @@ describe("maelstrom delivery", () => {
     expect(at).toEqual({ 0: 100, 1: 100, 2: 0 });
   });
 
-  it("does not queue messages behind a duplicate", async () => {
+  it("does not let a duplicated message delay other messages", async () => {
     const { clock, send, settle, arrivals } = createNetwork({
       latency,
       delivery: "maelstrom",
@@ -180,7 +180,7 @@ describe("partitions", () => {
     ]);
   });
 
-  it("drops a node's message even if src names a client", async () => {
+  it("drops a partitioned node's message even if the node uses a client's name as src", async () => {
     const { send, settle, network, events } = createNetwork();
     network.partition([["n0", "n1"]]);
     send("c0", "n1", "n0");

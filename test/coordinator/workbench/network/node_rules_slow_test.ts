@@ -19,12 +19,16 @@ const PLAN: TestPlan = {
   timeLimitMs: 60_000,
 };
 
-function run(rules: readonly Rule[], program: NodeProgram = chat, seed = "1"): Promise<TestResult> {
+function run(
+  rules: readonly Rule[],
+  program: NodeProgram = timeBroadcaster,
+  seed = "1",
+): Promise<TestResult> {
   return testInVirtualTime({ plan: { ...PLAN, seed, faults: { rules } }, program });
 }
 
 /** Node that sends its local time to all peers every 50 ms. */
-function chat(node: Node): void {
+function timeBroadcaster(node: Node): void {
   node.on("echo", ({ body }) => ({ type: "echo_ok", echo: body["echo"] }));
   node.every(50, () => {
     for (const peer of node.peers) node.send(peer, { type: "hello", atMs: node.now() });
@@ -43,7 +47,7 @@ describe("fault rule support", () => {
     (rule) => findUnsupportedRule({ rules: [rule] }, true) !== undefined,
   );
 
-  it("fires every supported kind of rule", async () => {
+  it("applies every supported kind of fault rule", async () => {
     const forNodes = rules.filter((rule) => !unsupported.includes(rule));
     expect(forNodes.length).toBeGreaterThan(35);
     for (const rule of forNodes) {
@@ -102,7 +106,7 @@ function startRecorder(): { program: NodeProgram; generations: string[] } {
       `${node.id} ${Math.round(node.now())} ${[...node.disk.texts("starts")].length}`,
     );
     node.disk.append("starts", "one");
-    chat(node);
+    timeBroadcaster(node);
   };
   return { program, generations };
 }
@@ -110,7 +114,7 @@ function startRecorder(): { program: NodeProgram; generations: string[] } {
 describe("crash rules", () => {
   const window = { robots: ["r1"], everyMs: 100, afterMs: 1000, untilMs: 1100 };
 
-  it("crash restarts the node and preserves its disk", async () => {
+  it("a crash rule restarts the node and preserves its disk", async () => {
     const { program, generations } = startRecorder();
     const { outcome } = await run([{ kind: "crash", downMs: 5000, ...window }], program);
     expect(generations).toHaveLength(6);
@@ -121,19 +125,19 @@ describe("crash rules", () => {
     ]);
   });
 
-  it("crash-amnesia also wipes the disk", async () => {
+  it("a crash-amnesia rule restarts the node with an empty disk", async () => {
     const { program, generations } = startRecorder();
     await run([{ kind: "crash-amnesia", downMs: 5000, ...window }], program);
     expect(generations[5]).toMatch(/^r1 60\d\d 0$/);
   });
 
-  it("crash-loop kills the node again after each restart", async () => {
+  it("a crash-loop rule kills the node again after each restart", async () => {
     const { program, generations } = startRecorder();
     await run([{ kind: "crash-loop", times: 3, downMs: 50, robots: ["r1"] }], program);
     expect(generations.filter((generation) => generation.startsWith("r1"))).toHaveLength(5);
   });
 
-  it("power-cut kills all nodes in a single event", async () => {
+  it("a power-cut rule kills all nodes in a single event", async () => {
     const { program } = startRecorder();
     const rule: Rule = { kind: "power-cut", everyMs: 100, downMs: 200, untilMs: 100 };
     const { outcome } = await run([rule], program);
@@ -144,7 +148,7 @@ describe("crash rules", () => {
   });
 });
 
-it("heals partitions at the time limit but keeps dropping messages", async () => {
+it("heals partitions at the time limit but keeps random message loss active", async () => {
   const lastReceived = new Map<string, number>();
   const rules: Rule[] = [
     { kind: "mute", robots: ["r1"] },
@@ -154,7 +158,7 @@ it("heals partitions at the time limit but keeps dropping messages", async () =>
   const { outcome } = await testInVirtualTime({
     plan,
     program: (node) => {
-      chat(node);
+      timeBroadcaster(node);
       node.on<{ atMs: number }>("hello", ({ src, body }) => void lastReceived.set(src, body.atMs));
       node.on("add", () => ({ type: "add_ok" }));
       node.on("read", () => ({ type: "read_ok", value: [] }));
@@ -176,7 +180,7 @@ it("applies slow-node delays and clock skew", async () => {
       { kind: "clock-skew", skewMs: 7_200_000, robots: ["r2"] },
     ],
     (node) => {
-      chat(node);
+      timeBroadcaster(node);
       if (node.id === "r2") node.after(100, () => void times.push(node.now()));
     },
   );

@@ -51,7 +51,7 @@ describe("processHost", () => {
     expect([node.bad, node.crashes]).toEqual([[], []]);
   });
 
-  it("forwards an original line verbatim and adds an id to other messages", async () => {
+  it("forwards the sender's original line unchanged, and adds an ID to messages that have no such line", async () => {
     const node = start("any", { bin: "cat", args: [] });
     const body = { type: "x" };
     node.host.deliver("n0", { id: 7, src: "n0", dest: "n1", body, line: '{ "not": "this" }' });
@@ -254,7 +254,7 @@ describe("invalid output", () => {
     ]);
   });
 
-  it("limits the number of reports per node", async () => {
+  it("limits the number of invalid-output reports per node", async () => {
     const node = start("endless_garbage");
     await eventually(() => node.bad.length === BAD_OUTPUT_MAX);
     await new Promise((resolve) => void setTimeout(resolve, 50));
@@ -310,7 +310,8 @@ describe("runaway programs", () => {
     node.load.waiting = WAITING_MAX + 1;
     await eventually(() => node.has("noise"));
     await new Promise((resolve) => void setTimeout(resolve, 100));
-    // Backpressure allows one chunk per interval. Without it, the node sends ten times as much.
+    // With backpressure, the host reads only one chunk of output between pauses. Without it, the
+    // node would send ten times as many messages.
     expect(node.messages.length).toBeLessThan(60_000);
     const { length } = node.messages;
     node.load.waiting = 0;

@@ -34,7 +34,10 @@ async function open(
   return page;
 }
 
-/** Redraws the diagram and returns its labels and the number of pixel columns in the drop color. */
+/**
+ * Redraws the diagram. Returns its labels and the number of pixel columns that contain the color
+ * used for dropped messages.
+ */
 function inspectDiagram(page: Page): Promise<{ labels: string[]; dropColumns: number }> {
   return page.locator("#diagram").evaluate(async (canvas: HTMLCanvasElement) => {
     const context = canvas.getContext("2d")!;
@@ -42,7 +45,7 @@ function inspectDiagram(page: Page): Promise<{ labels: string[]; dropColumns: nu
     context.fillText = (text) => void labels.push(text);
     window.dispatchEvent(new Event("resize"));
     await new Promise(requestAnimationFrame);
-    // Paint the first pixel in the drop color as a reference.
+    // As a reference, paint the first pixel in the color used for dropped messages.
     context.fillStyle = getComputedStyle(canvas).getPropertyValue("--bad");
     context.fillRect(0, 0, 1, 1);
     const pixels = new Uint32Array(
@@ -55,7 +58,7 @@ function inspectDiagram(page: Page): Promise<{ labels: string[]; dropColumns: nu
   });
 }
 
-test("draws a dropped message in the drop color and labels it with the reason", async () => {
+test("draws a dropped message in the error color and labels it with the reason", async () => {
   const page = await open([event(0, 1, "sent"), event(0, 2, "lost")]);
   expect(await page.textContent("#status")).toBe("Loaded 1 message and 2 operations.");
   const { labels, dropColumns } = await inspectDiagram(page);
@@ -63,7 +66,7 @@ test("draws a dropped message in the drop color and labels it with the reason", 
   expect(dropColumns).toBeGreaterThan(10);
 });
 
-test("marks a single drop among messages that span several blocks", async () => {
+test("highlights a single dropped message in a log that spans several data blocks", async () => {
   const sent = Array.from({ length: 15_000 }, (_, i) => event(i, i / 5000, "sent"));
   const arrived = sent.map(({ id }) =>
     event(id, 3 + id / 15_000, id === 7500 ? "lost" : "received"),

@@ -54,7 +54,7 @@ describe("Messages", () => {
     ]);
   });
 
-  test("matches arrivals to sends from earlier blocks", async () => {
+  test("matches a delivery to its send event in an earlier data block", async () => {
     const count = 30_000;
     const events = [
       ...Array.from({ length: count }, (_, i) => event(i, i / 1000, "sent")),
@@ -83,7 +83,7 @@ describe("Messages", () => {
     expect([...search(messages, "n0 n1")!]).toEqual([1, 1]);
   });
 
-  test("matches =value queries exactly and ignores message IDs", async () => {
+  test("finds only exact values for a query that starts with =, ignoring message IDs", async () => {
     const bodies: Json[] = [
       { type: "broadcast", message: 10, msg_id: 3 },
       { type: "broadcast", message: 100, msg_id: 10 },
@@ -108,7 +108,8 @@ describe("Messages", () => {
     expect(found("=null")).toEqual([4]);
     expect(found('=[1,10,{"deep":"ten"}]')).toEqual([3]);
     expect([found(`=${2n ** 60n + 1n}`), found(`=${2n ** 60n}`)]).toEqual([[8], []]);
-    // Neither the truncated prefix of 1234567 nor the length suffix counts as a value.
+    // Truncating a body must not create false matches, either on the leading digits of 1234567 or
+    // on the appended character count.
     expect(found("=1234")).toEqual([]);
     expect(found(`=${JSON.stringify(bodies[6]).length}`)).toEqual([]);
   });
@@ -133,7 +134,7 @@ describe("lanesOf", () => {
   const facts = { endS: 1, nodes: ["n0", "n1"], services: ["lin-kv"], faults: [] };
   const names = ["c10", "n1", "lin-kv", "c9", "n0"];
 
-  test("orders nodes before services and shows clients separately, merged or not at all", () => {
+  test("orders nodes before services, and can show, merge or hide clients", () => {
     expect(lanesOf(names, facts, "separate").names).toEqual(["n0", "n1", "lin-kv", "c9", "c10"]);
     expect(lanesOf(names, facts, "shared")).toEqual({
       names: ["n0", "n1", "lin-kv", "clients"],
@@ -144,7 +145,7 @@ describe("lanesOf", () => {
 });
 
 describe("timelineOf", () => {
-  test("reuses a row after its process finishes", () => {
+  test("reuses a timeline row after its client process finishes", () => {
     const { rows, bars } = timelineOf([row(0, 0, 10), row(1, 5, 10), row(2, 20, 30)], 1);
     expect(rows).toEqual([[0, 2], [1]]);
     expect(bars.map((bar) => bar.row)).toEqual([0, 1, 0]);
@@ -152,7 +153,7 @@ describe("timelineOf", () => {
 });
 
 describe("View", () => {
-  test("clamps the range to the run and keeps the zoom anchor fixed", () => {
+  test("keeps the visible time range within the run and zooms around a fixed point", () => {
     const view = new View(10);
     view.zoom(0.5, 1);
     expect([view.fromS, view.toS]).toEqual([5, 10]);

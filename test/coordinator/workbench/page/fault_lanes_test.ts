@@ -1,4 +1,4 @@
-/** Tests that fault bands are labeled and never overlap. */
+/** Tests that the fault bars above a chart are labeled and never overlap. */
 import { array, assert, integer, property, tuple } from "fast-check";
 import { describe, expect, test } from "vitest";
 
@@ -26,7 +26,7 @@ const summarize = ({ span: { kind }, row, name }: Band): [string, number, string
 ];
 
 describe("faultLanes", () => {
-  test("assigns a separate lane to each fault kind", () => {
+  test("draws each kind of fault on a separate row", () => {
     const { bands, lanes } = faultLanes(
       [
         span("cut", 1, 9, [], "majority: n0 n1 | n2"),
@@ -43,7 +43,7 @@ describe("faultLanes", () => {
     expect(lanes.map(({ kind }) => kind)).toEqual(["cut", "kill", "pause"]);
   });
 
-  test("merges identical outages into one band and stacks overlapping outages", () => {
+  test("merges simultaneous outages into one bar and stacks partly overlapping outages", () => {
     const both = "kill n0, n1";
     const { bands } = faultLanes(
       [
@@ -59,7 +59,7 @@ describe("faultLanes", () => {
     ]);
   });
 
-  test("moves a band to a new row if it would overlap a label", () => {
+  test("moves a fault bar to a new row if it would overlap a label", () => {
     const { bands } = faultLanes(
       [span("cut", 1, 1.1, [], "majorities-ring: all"), span("cut", 1.2, 5, [], "one: n0 | n1")],
       END_S,
@@ -70,7 +70,7 @@ describe("faultLanes", () => {
     ]);
   });
 
-  test("never overlaps bands for random fault schedules", () => {
+  test("never draws overlapping bars for random fault schedules", () => {
     const time = integer({ min: 0, max: END_S });
     const faults = array(tuple(time, time, integer({ min: 0, max: 30 })), {
       maxLength: 60,

@@ -20,7 +20,7 @@ describe("logScale", () => {
     expect(zero.at).toBeLessThan(PLOT_BOTTOM);
   });
 
-  test("omits the zero row when all values are positive", () => {
+  test("reserves no space for zero when all values are positive", () => {
     const { toY, ticks } = logScale([2, 5000]);
     expect(ticks.map(({ value }) => value)).toEqual([1, 10, 100, 1000, 10_000]);
     expect(toY(1)).toBeCloseTo(PLOT_BOTTOM);

@@ -48,7 +48,7 @@ test("reads back every event together with its message", () => {
   ]);
 });
 
-test("resolves a duplicate whose original was already dropped", () => {
+test("reads back a duplicated message even if the original was already dropped", () => {
   const chunks = writeLog((log) => {
     log.sent(gossip(0, 7), 10);
     log.lost(gossip(0, 7), 10, "loss");
@@ -60,7 +60,7 @@ test("resolves a duplicate whose original was already dropped", () => {
   expect(events.every(({ body }) => JSON.stringify(body).includes("7"))).toBe(true);
 });
 
-test("logs a program's line verbatim", () => {
+test("logs a node's output line verbatim", () => {
   const line = ' {"body": {"value": "é", "type": "gossip"}, "dest": "n1", "src": "n0", "more": 1} ';
   const chunks = writeLog((log) => log.sent({ ...gossip(0, "é"), line }, 10));
   expect(chunks.join("")).toContain(line);
@@ -69,7 +69,7 @@ test("logs a program's line verbatim", () => {
   ]);
 });
 
-test("prefilters integer lookups but returns all messages for other values", () => {
+test("filters messages when searching for an integer, but returns all messages for other value types", () => {
   const chunks = writeLog((log) => {
     for (const [id, value] of [71, "é", 32].entries()) {
       log.sent(gossip(id, value), 0);

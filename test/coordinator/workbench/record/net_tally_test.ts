@@ -37,7 +37,7 @@ test("counts client messages separately and treats services as servers", () => {
   });
 });
 
-test("counts a node's message as a server message even if src names a client", () => {
+test("counts a node's message as server traffic even if the node uses a client's name as src", () => {
   const tally = new NetTally();
   tally.sent({ ...envelope(0, "c1", "n1"), writer: "n0" });
   expect(tally.stats().servers.sendCount).toBe(1);

@@ -33,7 +33,7 @@ const final = (process: number, atMs: number, value: number) =>
 
 const gossip = (delta: Json) => ({ type: "gossip", delta });
 
-/** n1 should read 4. */
+/** The additions total 4, which is the value that n1 should read. */
 const adds = [...add(0, 1000, 2), ...add(1, 2000, 5), ...add(2, 3000, -3)];
 const good = [...final(0, 20_000, 4), ...final(2, 20_010, 4)];
 const summary = [
@@ -41,12 +41,12 @@ const summary = [
   "other final reads: n0 4, n2 4",
 ];
 
-test("identifies the lost addition and dropped message behind a low final read", () => {
+test("reports the lost addition and the dropped message when the final counter value is too low", () => {
   const history = [...adds, ...good, ...final(1, 20_020, 2)];
   const loss = messageEvents(3, "n0", "n1", 1010, gossip(2), "loss");
-  const elsewhere = messageEvents(4, "n0", "n2", 1010, gossip(2), "loss");
+  const toOtherNode = messageEvents(4, "n0", "n2", 1010, gossip(2), "loss");
   const other = messageEvents(5, "n2", "n1", 3010, gossip(-3), "loss");
-  expect(explain(history, [...loss, ...elsewhere, ...other])).toEqual([
+  expect(explain(history, [...loss, ...toOtherNode, ...other])).toEqual([
     ...summary,
     "an addition of 2 may have been lost: n0 (1.000 s)",
     "message n0 -> n1 containing 2 was dropped at 1.011 s",
@@ -54,7 +54,7 @@ test("identifies the lost addition and dropped message behind a low final read",
   expect(explain(history)).toHaveLength(3);
 });
 
-test("identifies an addition counted twice and the duplicated message", () => {
+test("reports the addition that was counted twice and the duplicated message that caused it", () => {
   const history = [...adds, ...good, ...final(1, 20_020, 1)];
   const [sent, received] = messageEvents(3, "n2", "n1", 3010, gossip(-3));
   const again = { ...received!, atNs: 3200e6 };
@@ -68,7 +68,7 @@ test("identifies an addition counted twice and the duplicated message", () => {
   expect(explain(history, duplicated.slice(0, 3))).toEqual(lines.slice(0, 3));
 });
 
-test("lists three candidate additions and counts the rest", () => {
+test("lists at most three possibly lost additions and counts the rest", () => {
   const many = Array.from({ length: 9 }, (_, at) => add(0, 1000 + 10 * at, 1)).flat();
   expect(explain([...many, ...final(1, 20_000, 8)])).toEqual([
     "acknowledged: n0 9 (9 additions); total 9",
@@ -76,7 +76,7 @@ test("lists three candidate additions and counts the rest", () => {
   ]);
 });
 
-test("suggests no candidates when some additions are indeterminate", () => {
+test("does not suggest a cause when the outcome of some additions is unknown", () => {
   expect(explain([...add(0, 1000, 2), ...add(2, 3000, 9, "info"), ...final(1, 20_000, 0)])).toEqual(
     [
       "acknowledged: n0 2 (1 addition); total 2",
@@ -85,7 +85,7 @@ test("suggests no candidates when some additions are indeterminate", () => {
   );
 });
 
-test("mentions the kill of a node that had acknowledged an addition", () => {
+test("reports that a node was killed after acknowledging an addition", () => {
   const faultEvents = [
     { atNs: 4e9, f: "kill" as const, what: "kill n0", nodes: ["n0"] },
     { atNs: 5e9, f: "restart" as const, what: "restart n0", nodes: ["n0"] },

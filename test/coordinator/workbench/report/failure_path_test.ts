@@ -39,7 +39,7 @@ test("traces a value from the client to every node that receives it", () => {
   });
 });
 
-test("counts drops by reason and includes duplicates", () => {
+test("counts dropped messages by reason, including duplicated messages", () => {
   const lost = (id: number, atMs: number, reason: EnvelopeLossReason) =>
     messageEvents(id, "n0", "n1", atMs, gossip([7]), reason);
   const duplicated = messageEvents(4, "n0", "n2", 50, gossip([7]));

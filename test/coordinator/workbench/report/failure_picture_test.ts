@@ -82,8 +82,8 @@ test("overlaps two bars if and only if the operations were concurrent", () => {
 });
 
 /**
- * Builds a history in which each process alternates invocations and completions, stopping after an
- * `info`.
+ * Builds a history in which each process alternates between invocations and completions, and stops
+ * after its first indeterminate (`info`) result.
  */
 function historyOf(
   steps: readonly { readonly process: number; readonly end: "ok" | "info" }[],

@@ -77,10 +77,10 @@ describe("report of a valid run", () => {
 
   test("includes the summary metrics", () => {
     expect(lines.slice(1).map((line) => line.trim().replaceAll(/ +/g, " "))).toEqual([
-      "operations 3 ok, 0 failed, 0 indeterminate; 100 % available",
+      "operations 3 ok, 0 failed, 0 indeterminate; 100% available",
       "latency broadcast 2 / 2 / 2, read 1 / 1 / 1 ms (median / p99 / max)",
       "messages 0 per operation: 0 between servers; 0 with clients",
-      "faults drop 5 % of messages",
+      "faults drop 5% of messages",
       "expected ok-count > 1 (3)",
       "files store/7",
     ]);
@@ -99,7 +99,7 @@ describe("report of a lost element", () => {
       "  lost: 7 is gone",
       "    0.010 s  process 0 at n0: broadcast 7 -> ok after 2 ms",
       "    9.002 s  process 2 at n2: read -> ok after 1 ms: 1 value without 7",
-      "  operations    3 ok, 0 failed, 0 indeterminate; 100 % available",
+      "  operations    3 ok, 0 failed, 0 indeterminate; 100% available",
     ]);
   });
 
@@ -112,7 +112,7 @@ describe("report of a lost element", () => {
     ]);
   });
 
-  test("distinguishes partition drops, random drops and in-flight messages", () => {
+  test("distinguishes between messages dropped by a partition, dropped at random and still in flight", () => {
     const cut = messageEvents(2, "n0", "n2", 20, gossip, "cut");
     const dropped = [3, 4].map((id) => messageEvents(id, "n1", "n2", 20 + id, gossip, "loss"));
     const inFlight = messageEvents(5, "n1", "n2", 30, gossip).slice(0, 1);
@@ -137,7 +137,7 @@ describe("report of a lost element", () => {
     ]);
   });
 
-  test("attributes the loss to a kill that followed the delivery", () => {
+  test("reports that a node lost the element because it was killed after receiving it", () => {
     const kills = [
       { atNs: 2980e6, f: "kill" as const, what: "kill n2", nodes: ["n2"] },
       { atNs: 4100e6, f: "restart" as const, what: "restart n2", nodes: ["n2"] },
@@ -245,7 +245,7 @@ test("uses color only when requested", () => {
   expect(stripVTControlCharacters(colored)).toBe(plain);
 });
 
-/** Builds a nemesis event for one node. */
+/** Builds a fault event for one node. */
 const fault = (atMs: number, f: "kill" | "restart" | "pause" | "resume", node: string) => ({
   atNs: atMs * 1e6,
   f,
@@ -291,11 +291,11 @@ test("lists the faults that affected the nodes between the reported operations",
       "n1 was paused at 4.200 s, resumed at 7.000 s; " +
       "the network was partitioned at 5.000 s (one: n1 | n0 n2), healed at 8.000 s",
   ]);
-  const often = Array.from({ length: 6 }, (_, at) => [
+  const manyFaults = Array.from({ length: 6 }, (_, at) => [
     fault(2000 + 100 * at, "kill", "n0"),
     fault(2050 + 100 * at, "restart", "n0"),
   ]);
-  expect(meanwhile(often.flat())[0]).toMatch(/2\.300 s.*; and 2 more faults$/);
+  expect(meanwhile(manyFaults.flat())[0]).toMatch(/2\.300 s.*; and 2 more faults$/);
   expect(meanwhile([fault(500, "kill", "n0"), fault(600, "restart", "n0")])).toEqual([]);
   const crash = { node: "n1", atNs: 2e9, how: "exit code 1", lastLines: [] };
   expect(meanwhile([], [crash])).toEqual(["    meanwhile: n1 crashed at 2.000 s"]);

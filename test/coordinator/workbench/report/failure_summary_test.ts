@@ -26,14 +26,15 @@ test("names faults scheduled after the time limit and suggests --nemesis-interva
   expect(row("faults", short)).toBe(`none: the first pause, kill ${after}`);
   const cut = { atNs: 1, f: "pause" as const, what: "x" };
   expect(row("faults", { ...short, faultEvents: [cut] })).toBe(`1 pause, the first kill ${after}`);
-  // Faults that were scheduled in time but removed, for example by shrinking, are not reported.
+  // Faults that were scheduled before the time limit but later removed, for example by shrinking,
+  // are not reported.
   const long = recordOf({ plan: { nemesis: { ...nemesis, intervalMs: 10 }, timeLimitMs: 1000 } });
   expect(row("faults", long)).toBeUndefined();
 });
 
-test("marks rules that never fired", () => {
+test("marks fault rules that were never triggered", () => {
   const faults = badLinks(0.05, 0.1);
-  const all = "drop 5 % of messages, deliver 10 % of messages 2 times";
+  const all = "drop 5% of messages, deliver 10% of messages 2 times";
   expect(row("faults", recordOf({ plan: { faults } }))).toBe(all);
   const idle = recordOf({ plan: { faults }, idleRules: faults.rules.slice(1) });
   expect(row("faults", idle)).toBe(`${all} (never fired)`);

@@ -39,7 +39,7 @@ test.for([
   ["latency.median", 20],
   ["latency.max", 5000],
   ["ok-count", 4],
-  // Three non-final operations succeed within 520 ms.
+  // Excluding the final reads, three operations succeed within 520 ms.
   ["rate", 3 / 0.52],
   ["workload.lost-count", 3],
   ["workload.valid?", undefined],

@@ -94,7 +94,7 @@ describe("success requirements", () => {
     expect(check(recordOf({ history }), workloadOf({ unchecked: ["cas"] })).valid).toBe(true);
   });
 
-  test("reports never-ok with its errors ahead of an inconclusive checker result", () => {
+  test("lists operation types that never succeeded, with their errors, before an inconclusive checker result", () => {
     const refused = history.map((event) =>
       event.type === "fail" ? { ...event, error: ["not-supported", "not now"] } : event,
     );
@@ -130,7 +130,7 @@ describe("success requirements", () => {
     );
     expect(open.valid).toBe(true);
     const late = check(recordOf({ plan: strict, history: truncated }), workload);
-    // The index refers to the unfiltered history.
+    // The event index refers to the full history, before any operations were filtered out.
     expect(late.problems[0]!.events).toEqual([4]);
   });
 });
@@ -163,7 +163,7 @@ describe("aborted runs", () => {
     problems: [{ anomaly: "lost", what: "7", events: [] }],
   });
 
-  test("is invalid and skips metric checks when a node fails to start", () => {
+  test("returns an invalid verdict and skips metric checks when a node fails to start", () => {
     const abortReason = "n1 did not respond to init within 10 s";
     const record = recordOf({ abortReason, plan: { expectations, availability: 1 } });
     const { valid, problems } = check(record, workloadOf({ valid: "unknown" }));
@@ -171,7 +171,7 @@ describe("aborted runs", () => {
     expect(problems).toEqual([{ anomaly: "broken-off", what: abortReason, events: [] }]);
   });
 
-  test("is unknown after an interrupt, even if elements appear lost", () => {
+  test("returns an unknown verdict after an interrupt, even if elements appear to be lost", () => {
     const { valid, found } = check(
       recordOf({ abortReason: INTERRUPTED, plan: { expectations } }),
       invalid,
@@ -179,14 +179,14 @@ describe("aborted runs", () => {
     expect([valid, found]).toEqual(["unknown", [INTERRUPTED]]);
   });
 
-  test("is invalid if a node crashed before the interrupt", () => {
+  test("returns an invalid verdict if a node crashed before the interrupt", () => {
     const record = recordOf({ abortReason: INTERRUPTED, crashes: [crash] });
     const { valid, found } = check(record, invalid);
     expect([valid, found]).toEqual([false, ["crash", INTERRUPTED]]);
   });
 });
 
-test("orders problems as crashes, malformed responses, workload anomalies, then expectations", () => {
+test("lists crashes first, then malformed responses, workload anomalies and unmet expectations", () => {
   const record = recordOf({
     plan: { expectations: parseExpectations("p50<1"), availability: "total", judgement: "strict" },
     history: [...validHistory, ...operation(0, "cas", [4, 5], 1, 1, { type: "fail" })],

@@ -83,7 +83,7 @@ describe("clients", () => {
     expect(historyOf(tested)).toHaveLength(8);
   });
 
-  it("switches to a new process after each indeterminate operation", async () => {
+  it("gives a client a new process ID after each operation with an unknown outcome", async () => {
     const tested = await run({ timeLimitMs: 20_000 }, (node) => node.on("echo", () => {}));
     const processes = historyOf(tested)
       .filter(({ type }) => type === "invoke")
@@ -98,7 +98,7 @@ describe("clients", () => {
   });
 
   it.each(["exact", "maelstrom"] as const)(
-    "reports a response to a closed client with %s delivery",
+    "reports a response sent after its client has closed (--delivery %s)",
     async (delivery) => {
       // Only the first request is slow. Its client closes when the thread starts the next
       // operation.
@@ -140,7 +140,7 @@ describe("clients", () => {
     expect(tested.outcome.valid).toBe(true);
   });
 
-  it("records definite errors as fail and indefinite errors as info", async () => {
+  it("records definite errors as 'fail' and indefinite errors as 'info'", async () => {
     const codes = [11, 13, 14, 1000, "eleven"];
     let requests = 0;
     const tested = await run({ nodes: ["n0"], concurrency: 1 }, (node) => {
@@ -258,7 +258,7 @@ describe("nemesis", () => {
     expect(final).toHaveLength(4);
   });
 
-  it("suspends a paused node and continues it on resume", async () => {
+  it("does not run a paused node until it is resumed", async () => {
     const tested = await run(
       { nemesis: { faults: ["pause"], intervalMs: 500 }, timeLimitMs: 20_000, nodes: ["n0"] },
       echo,
@@ -272,7 +272,7 @@ describe("nemesis", () => {
     expect(tested.outcome.workload.valid).toBe(true);
   });
 
-  it("reports the checking phase, in which the CLI disables its hang watchdog", async () => {
+  it("announces the start of checking so that the CLI can disable its hang detection", async () => {
     const phases: string[] = [];
     await testInVirtualTime({
       plan: ECHO,
@@ -282,7 +282,7 @@ describe("nemesis", () => {
     expect(phases.at(-1)).toBe("checking");
   });
 
-  it("waits ten seconds between healing and the final reads", async () => {
+  it("waits ten seconds after the faults end before starting the final reads", async () => {
     const tested = await run(
       { workload: "g-set", nemesis: { faults: ["partition"], intervalMs: 1000 } },
       (node) => {
@@ -324,7 +324,7 @@ describe("determinism", () => {
     nemesis: { faults: ["partition", "kill", "pause"], intervalMs: 500 },
   } as const satisfies Partial<TestPlan>;
 
-  it("produces the same trace for the same seed and a different trace for another", async () => {
+  it("produces the same trace for the same seed and a different trace for a different seed", async () => {
     const [once, again, other] = [
       await run(noisy, gossip),
       await run(noisy, gossip),

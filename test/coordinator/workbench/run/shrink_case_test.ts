@@ -53,7 +53,7 @@ describe("shrink", () => {
     expect(again.trace).toBe(tested.trace);
   });
 
-  it("raises the loss rate to 1 so that a single operation fails", async () => {
+  it("raises message loss to 100 percent so that a single operation reproduces the failure", async () => {
     const plan: TestPlan = { ...PLAN, nemesis: { faults: [], intervalMs: 1000 } };
     const failed = await testInVirtualTime({ plan, program: sendOnce });
     const { case: small } = await shrink(failed, { program: sendOnce });
@@ -62,7 +62,7 @@ describe("shrink", () => {
     expect(small.script.operations).toHaveLength(1);
   });
 
-  it("returns the original case when the attempt or time budget is exhausted", async () => {
+  it("returns the original test case when shrinking runs out of attempts or time", async () => {
     const failed = await testInVirtualTime({ plan: PLAN, program: sendOnce });
     const { case: same, attempts } = await shrink(failed, { program: sendOnce, attemptsMax: 0 });
     expect(attempts).toBe(0);

@@ -37,24 +37,34 @@ function referenceStore(count: number): (message: Message, random: Random) => Co
   };
 }
 
-test.each([1, 2, 5])("matches the full-merge reference model with %i replicas", (count) => {
-  fc.assert(
-    fc.property(fc.array(anyStoreRequest(), { maxLength: 120 }), fc.string(), (messages, seed) => {
-      const store = new LwwKv(count);
-      const reference = referenceStore(count);
-      const random = seededRandom(seed);
-      const sameRandom = seededRandom(seed);
-      for (const message of messages)
-        expect(store.handle(message, random)).toEqual(reference(message, sameRandom));
-    }),
-  );
-});
+test.each([1, 2, 5])(
+  "behaves like a reference model that merges entire replicas (%i replicas)",
+  (count) => {
+    fc.assert(
+      fc.property(
+        fc.array(anyStoreRequest(), { maxLength: 120 }),
+        fc.string(),
+        (messages, seed) => {
+          const store = new LwwKv(count);
+          const reference = referenceStore(count);
+          const random = seededRandom(seed);
+          const sameRandom = seededRandom(seed);
+          for (const message of messages)
+            expect(store.handle(message, random)).toEqual(reference(message, sameRandom));
+        },
+      ),
+    );
+  },
+);
 
 function write(value: Json): Message {
   return request("n0", { type: "write", key: "x", value });
 }
 
-/** Scripts the three random choices per request: merge source, merge target and serving replica. */
+/**
+ * Returns a fake random source that supplies the three choices made for each request: the merge
+ * source, the merge target and the serving replica.
+ */
 function choices(...replicas: readonly number[]): Random {
   const left = [...replicas];
   return () => left.shift()! / 2;
@@ -81,7 +91,7 @@ describe("two replicas", () => {
     expect(store.handle(read, choices(0, 1, 1))).toMatchObject({ value: 2 });
   });
 
-  test("prefers the merge source when timestamps are equal", () => {
+  test("keeps the source replica's value when merging writes with equal timestamps", () => {
     const store = new LwwKv();
     store.handle(write(1), choices(0, 0, 0));
     store.handle(write(2), choices(0, 0, 1));

@@ -60,7 +60,8 @@ describe("stale reads by a new client", () => {
       clients.write("n0", "x", value, OLDEST);
       clients.write("n0", "y", value, OLDEST);
     }
-    // The oldest readable state is 9 of 40, created by the fifth write of x.
+    // Of the 40 states, the oldest readable one is state 9, which was created by the fifth write to
+    // x.
     expect(clients.read("n1", "x", OLDEST)).toBe(5);
     expect(clients.read("n1", "y", OLDEST)).toBe(4);
   });
@@ -89,7 +90,7 @@ describe("per-client ordering", () => {
     expect(reads.at(-1)).toBe(10);
   });
 
-  test("advances a client that is more than 32 changes behind to a retained state", () => {
+  test("serves one of the retained states to a client that is more than 32 changes behind", () => {
     const clients = storeWithWrites(10);
     expect(clients.read("n1", "x", OLDEST)).toBeUndefined();
     for (let value = 11; value <= 100; value++) clients.write("n0", "x", value, OLDEST);
@@ -104,7 +105,7 @@ describe("per-client ordering", () => {
 });
 
 describe("operations that change nothing", () => {
-  test("may order a write of an unchanged value in the past, as Maelstrom documents", () => {
+  test("may apply a write to an older state that already has the same value, as Maelstrom documents", () => {
     const clients = new Clients();
     clients.write("n1", "x", 1, NEWEST);
     expect(clients.cas("n2", "x", 1, 2, NEWEST)).toEqual({ type: "cas_ok" });
@@ -112,13 +113,13 @@ describe("operations that change nothing", () => {
     expect(clients.read("n2", "x", NEWEST)).toBe(2);
   });
 
-  test("may apply a no-op cas to a past state", () => {
+  test("may apply a compare-and-set that changes nothing to an older state", () => {
     const clients = storeWithWrites(10);
     expect(clients.cas("n1", "x", 5, 5, () => 0.5)).toEqual({ type: "cas_ok" });
     expect(clients.read("n0", "x", NEWEST)).toBe(10);
   });
 
-  test("may fail a cas against a past state", () => {
+  test("may reject a compare-and-set based on an older state", () => {
     const clients = storeWithWrites(10);
     expect(clients.cas("n1", "x", 10, 11, OLDEST)).toMatchObject({ code: 20 });
     expect(clients.cas("n1", "x", 10, 11, () => 0.5)).toMatchObject({ code: 22 });
@@ -127,14 +128,14 @@ describe("operations that change nothing", () => {
 });
 
 describe("operations that change the state", () => {
-  test("fails a cas that matches only a past state", () => {
+  test("rejects a compare-and-set whose expected value matches only an older state", () => {
     const clients = storeWithWrites(10);
     expect(clients.cas("n1", "x", 5, 50, () => 0.5)).toMatchObject({ code: 22 });
-    // The failed cas advanced the client to the newest state.
+    // The failed compare-and-set advanced the client to the newest state.
     expect(clients.read("n1", "x", OLDEST)).toBe(10);
   });
 
-  test("applies a write of an earlier value to the newest state", () => {
+  test("updates the newest state when a write restores an earlier value", () => {
     const clients = storeWithWrites(10);
     clients.write("n1", "x", 5, NEWEST);
     expect(clients.read("n0", "x", NEWEST)).toBe(5);
@@ -146,7 +147,7 @@ interface PlannedOperation {
   readonly client: string;
   readonly key: string;
   readonly f: "read" | "write" | "cas";
-  /** For cas: how many operations ago the `from` value was generated. */
+  /** Number of operations since the value that a compare-and-set expects was generated. */
   readonly ago: number;
 }
 

@@ -136,16 +136,16 @@ describe("seeded staleness", () => {
     return responses.filter(({ body }) => body.type === "read_ok").map(({ body }) => body["value"]);
   };
 
-  test("returns the same stale reads for the same seed and different ones for another", async () => {
+  test("returns the same stale reads for the same seed and different ones for a different seed", async () => {
     const messages = [...writes, ...reads("n1")];
     expect(await readBy(messages, "1")).toEqual(await readBy(messages, "1"));
     expect(await readBy(messages, "1")).not.toEqual(await readBy(messages, "2"));
   });
 
-  test("samples a state for each request, so repeated reads reach the newest", async () => {
-    const often = Array.from({ length: 40 }, (_, n) => reads("n1", 100 + 10 * n)).flat();
+  test("picks a random state for each request, so repeated reads eventually return the newest value", async () => {
+    const repeatedReads = Array.from({ length: 40 }, (_, n) => reads("n1", 100 + 10 * n)).flat();
     for (const seed of ["1", "2", "3", "4", "5"])
-      expect((await readBy([...writes, ...often], seed)).at(-1)).toBe(19);
+      expect((await readBy([...writes, ...repeatedReads], seed)).at(-1)).toBe(19);
   });
 
   test("gives each sender an independent random stream", async () => {

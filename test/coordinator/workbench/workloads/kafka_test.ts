@@ -29,7 +29,7 @@ describe.each(runsOf("kf-"))("$name", ({ run, expected }) => {
   const { valid, results, problems } = kafka(PLAN).check(run.history);
   const actual = results as Results;
 
-  test("matches Maelstrom's verdict, or gives a verdict where Maelstrom threw", () => {
+  test("matches Maelstrom's verdict, and still returns a verdict if Maelstrom's checker crashed", () => {
     if (expected["error"] !== undefined) {
       expect(valid).not.toBe("unknown");
       expect(actual["remarks"]).not.toEqual([]);
@@ -45,14 +45,14 @@ describe.each(runsOf("kf-"))("$name", ({ run, expected }) => {
     }
   });
 
-  test("matches Maelstrom's worst real-time lag", () => {
+  test("reports the same maximum consumer lag as Maelstrom", () => {
     const lag = expected["worst-realtime-lag"] as Results | undefined;
     if (lag === undefined) return;
     const own = actual["worst-realtime-lag"] as Results;
     expect(own["lag"]).toBeCloseTo(lag["lag"] as number, 9);
   });
 
-  test("reports a bounded number of problems per anomaly with valid history indexes", () => {
+  test("reports a limited number of problems per anomaly, each referring to valid history events", () => {
     expect(new Set(problems.map(({ anomaly }) => anomaly))).toEqual(
       new Set(actual["bad-error-types"] as string[]),
     );
@@ -115,7 +115,7 @@ describe("committed offsets", () => {
     expect(problem.events).toHaveLength(2);
   });
 
-  test("strict mode rejects committed offsets beyond the last send", () => {
+  test("strict mode rejects committed offsets beyond the last message sent", () => {
     const { valid, problems } = runAndCheck(
       misreportingNode((key, offset) => [[key, offset + 100]]),
       "strict",
@@ -163,7 +163,7 @@ describe("LogClient", () => {
     ]);
   });
 
-  test("preserves its position in keys that remain assigned", () => {
+  test("keeps its offsets for keys that remain assigned", () => {
     const other = { f: "assign", value: ["a", "c"] };
     expect(requestsFor("strict", assign, poll, other, poll).at(-1)).toEqual({
       type: "poll",
@@ -171,7 +171,7 @@ describe("LogClient", () => {
     });
   });
 
-  test("seeks to offset 0 when assigned from the beginning", () => {
+  test("seeks to offset 0 when an assignment has the 'from the beginning' hint", () => {
     const again = { ...assign, hint: "from the beginning" };
     expect(requestsFor("compat", assign, poll, again, poll).at(-2)).toEqual({
       type: "poll",
@@ -212,7 +212,7 @@ describe("LogClient", () => {
   });
 });
 
-test("lists a timed-out poll in info-txn-causes", () => {
+test("lists a poll timeout in the info-txn-causes field of the results", () => {
   const history: HistoryEvent[] = [
     ...done(0, "send", [["send", "a", 1]], [["send", "a", [0, 1]]]),
     ...done(1, "poll", [["poll"]], [["poll", { a: [[0, 1]] }]]),
@@ -225,7 +225,7 @@ test("lists a timed-out poll in info-txn-causes", () => {
   });
 });
 
-test("returns unknown with a reason for an invalid history", () => {
+test("returns an unknown verdict with a reason when the history is malformed", () => {
   const { valid, problems } = kafka(PLAN).check(done(0, "send", "nonsense"));
   expect(valid).toBe("unknown");
   expect(problems[0]!.what).toContain("invalid history");

@@ -31,7 +31,7 @@ describe.each(runsOf("lk-"))("$name", ({ run, expected }) => {
     expect(verdicts(actual["results"])).toEqual(verdicts(expected["results"]));
   });
 
-  test("reports each nonlinearizable key with valid history indexes", () => {
+  test("reports each nonlinearizable key and refers to valid history events", () => {
     expect(problems).toHaveLength((expected["failures"] as Json[]).length);
     for (const { anomaly, what, events } of problems) {
       expect(anomaly).toBe("nonlinearizable");
@@ -53,7 +53,7 @@ describe("generator", () => {
     expect(writes / 200).toBeCloseTo(1 / 3, 1);
   });
 
-  test("lets threads in an incomplete group both read and write", () => {
+  test("lets threads both read and write when there are too few to form a full group", () => {
     for (const concurrency of [1, 3, 5]) {
       const invocations = generate({ ...PLAN, concurrency }, 50);
       expect(kindsOf(invocations.at(-1)!)).toEqual(["cas", "read", "write"]);
@@ -61,7 +61,7 @@ describe("generator", () => {
     }
   });
 
-  test("moves to a new key after 20 processes", () => {
+  test("switches to a new key after 20 client processes have used the current one", () => {
     const plan = { ...PLAN, concurrency: 4 };
     const source = linKv(plan).source();
     const random = seededRandom("1");
@@ -79,7 +79,7 @@ describe("generator", () => {
     ]);
   });
 
-  test("stays on one key when a group has more than 20 threads", () => {
+  test("does not switch keys merely because more than 20 threads share one", () => {
     const nodes = Array.from({ length: 25 }, (_, at) => `n${at}`);
     expect(keysOf(generate({ ...PLAN, nodes, concurrency: 50 }, 5).flat())).toEqual([0]);
   });
@@ -144,7 +144,7 @@ describe("key-does-not-exist errors", () => {
   });
 });
 
-test("returns unknown with a reason for an invalid history", () => {
+test("returns an unknown verdict with a reason when the history is malformed", () => {
   const { valid, problems } = linKv(PLAN).check(done(0, "read", 5));
   expect(valid).toBe("unknown");
   expect(problems[0]!.what).toContain("values must be [key, value]");

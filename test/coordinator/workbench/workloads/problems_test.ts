@@ -27,7 +27,7 @@ const timed = (history: readonly HistoryEvent[]) =>
 const final = { final: true };
 const finalRead = (value: number) => done(1, "read", null, value, "ok", final);
 
-test("describes a lost element's acknowledgment, last read and missing reads", () => {
+test("reports when a lost element was acknowledged, when it was last read and which reads missed it", () => {
   const history = timed([
     ...done(0, "broadcast", 7),
     ...done(1, "read", null, [7]),
@@ -94,7 +94,7 @@ test("limits the number of lost elements listed and reports the total", () => {
   expect(new Set(problems.map(({ anomaly }) => anomaly))).toEqual(new Set(["lost"]));
 });
 
-test("returns unknown with operation counts when no element is stable", () => {
+test("returns an unknown verdict with operation counts when no element became permanently visible", () => {
   const { valid, problems } = compat(broadcast, done(0, "broadcast", 1, 1, "info"));
   expect(valid).toBe("unknown");
   const what = "no stable elements: 1 adds invoked, 0 acknowledged, 0 successful reads";
@@ -173,14 +173,14 @@ test("truncates the report for a long ID that is duplicated many times", () => {
   expect(problems[0]!.events).toHaveLength(PROBLEMS_MAX);
 });
 
-test("counts duplicate IDs beyond the listing limit", () => {
+test("reports how many duplicate IDs were omitted from the list", () => {
   const history = Array.from({ length: 200 }, (_, at) => done(0, "generate", null, at % 100));
   const { problems } = compat(uniqueIds, history.flat());
   expect(problems).toHaveLength(PROBLEMS_MAX + 1);
   expect(problems.at(-1)!.what).toBe("90 more (100 total)");
 });
 
-test("reports how far an incorrect final read is from the possible sums", () => {
+test("reports how far an incorrect final counter value is from the valid totals", () => {
   const adds = [...done(0, "add", 4), ...done(0, "add", -1)];
   expect(compat(pnCounter, [...adds, ...finalRead(3)]).problems).toEqual([]);
   expect(compat(pnCounter, [...adds, ...finalRead(1)]).problems).toEqual([
@@ -234,7 +234,7 @@ test("limits the number of incorrect reads listed and reports the total", () => 
   });
 });
 
-test("strict mode returns unknown with a reason for an empty history", () => {
+test("strict mode returns an unknown verdict with a reason when the history is empty", () => {
   for (const factory of [echo, uniqueIds, broadcast, gSet, gCounter]) {
     const { valid, problems } = strict(factory, []);
     expect(valid).toBe("unknown");

@@ -21,7 +21,10 @@ export function runsOf(
     .map((run) => ({ name: run.name, run, expected: run.results.workload as Results }));
 }
 
-/** Asserts that problems are single lines, have valid history indexes and are limited per anomaly. */
+/**
+ * Asserts that each problem fits on one line and refers to valid history events, and that the
+ * number of problems per anomaly is limited.
+ */
 export function expectWellFormed(
   problems: readonly Anomaly[],
   history: readonly HistoryEvent[],

@@ -46,7 +46,7 @@ describe.each(runs)("$name", ({ factory, history, recorded }) => {
     expect(comparable(results)).toEqual(comparable(recorded));
   });
 
-  test("reports problems with valid history indexes unless the run is valid", () => {
+  test("reports problems that refer to existing history events if the run did not pass", () => {
     expect(valid).toBe(recorded["valid?"]);
     expect(problems.length > 0).toBe(valid !== true);
     for (const { what, events } of problems) {

@@ -47,10 +47,10 @@ test.each([
   [gCounter, 2 / 3, [0, 1, 2, 3, 4]],
 ] as const)(
   "counter workloads generate reads and uniformly distributed deltas",
-  (factory, share, deltas) => {
+  (factory, readFraction, deltas) => {
     const invocations = generate(factory(DEFAULT_PLAN));
     const added = invocations.filter(({ f }) => f === "add").map(({ value }) => value as number);
-    expect(1 - added.length / SAMPLES).toBeCloseTo(share, 1);
+    expect(1 - added.length / SAMPLES).toBeCloseTo(readFraction, 1);
     expect([...new Set(added)].toSorted((a, b) => a - b)).toEqual(deltas);
     for (const delta of deltas) {
       const times = added.filter((each) => each === delta).length;
@@ -66,7 +66,7 @@ test("echo generates 128 distinct payloads", () => {
   expect(payloads).toContain("Please echo 127");
 });
 
-test("unique-ids produces only generate operations", () => {
+test("the unique-ids workload produces only 'generate' operations", () => {
   const invocations = new Set(
     generate(uniqueIds(DEFAULT_PLAN)).map((invocation) => JSON.stringify(invocation)),
   );
@@ -89,7 +89,8 @@ test("the final phase reads once per thread", () => {
       source.next(workerOf(thread, { process }), random);
     for (const thread of [0, 1, 2])
       expect(next(thread)).toEqual({ f: "read", value: null, final: true });
-    // A thread does not read again after an indeterminate read gives it a new process.
+    // A thread does not repeat its final read, even if the read times out and the thread gets a new
+    // process ID.
     expect(next(1, 6)).toBe("done");
     expect(next(0)).toBe("done");
   }
@@ -97,7 +98,7 @@ test("the final phase reads once per thread", () => {
     expect(factory(DEFAULT_PLAN)).not.toHaveProperty("finalSource");
 });
 
-test("broadcast sends the topology first and is the only one with idempotent reads", () => {
+test("the broadcast workload sends the topology first and is the only one that treats reads as idempotent", () => {
   const workload = broadcast({ ...DEFAULT_PLAN, nodes: ["a", "b"], topology: "line" });
   expect(workload.setupRequest!()).toEqual({
     type: "topology",

@@ -20,7 +20,7 @@ import type { StubNode } from "./play.ts";
 import { expectWellFormed, runsOf } from "./recorded.ts";
 import type { Results } from "./recorded.ts";
 
-/** A micro-operation in a request or response. */
+/** One step of a transaction, as it appears in a request or response. */
 type Step = readonly [f: string, key: number, value: Json];
 
 /** Defines tests that compare the workload's verdicts with Maelstrom's on recorded runs. */
@@ -34,7 +34,7 @@ export function testRecorded(
     const { valid, results, problems } = factory(plan).check(run.history);
     const actual = results as Results;
 
-    test("matches Maelstrom's verdict, anomalies and violated models", () => {
+    test("reports the same verdict, anomalies and violated consistency models as Maelstrom", () => {
       expect(valid).toBe(expected["valid?"]);
       for (const field of ["anomaly-types", "not", "also-not"])
         expect({ [field]: actual[field] }).toEqual({ [field]: expected[field] ?? [] });
@@ -45,7 +45,7 @@ export function testRecorded(
       expect(actual["anomaly-counts"]).toMatchObject(Object.fromEntries(counts));
     });
 
-    test("reports a bounded number of problems per anomaly with valid history indexes", () => {
+    test("reports a limited number of problems per anomaly, each referring to valid history events", () => {
       const named = new Set(problems.map(({ anomaly }) => anomaly));
       expect([...named].toSorted()).toEqual(actual["anomaly-types"]);
       expectWellFormed(problems, run.history);
@@ -93,9 +93,10 @@ export function testOperations(factory: WorkloadFactory, write: string): void {
     const plan = { ...DEFAULT_PLAN, maxWritesPerKey: 1_000_000 };
     const { history } = play(factory(plan), plan, 2000, serialNode());
     const keys = history.filter(({ type }) => type === "invoke").flatMap(stepsOf);
-    const share = (target: number) => keys.filter(([, key]) => key === target).length / keys.length;
-    expect(share(9)).toBeCloseTo(1 / 2, 1);
-    expect(share(8)).toBeCloseTo(1 / 4, 1);
+    const frequencyOf = (target: number) =>
+      keys.filter(([, key]) => key === target).length / keys.length;
+    expect(frequencyOf(9)).toBeCloseTo(1 / 2, 1);
+    expect(frequencyOf(8)).toBeCloseTo(1 / 4, 1);
   });
 }
 

@@ -86,7 +86,7 @@ describe("client", () => {
     expect(() => respondWith(txn, "strict")).toThrow(reason);
   });
 
-  test("accepts different steps in compat mode if they are well-formed", () => {
+  test("compat mode accepts well-formed transaction steps that differ from the request", () => {
     const txn = [
       ["append", 2, 8],
       ["r", 1, null],
@@ -99,7 +99,7 @@ describe("client", () => {
   });
 });
 
-test("describes a cycle and the history positions of its transactions", () => {
+test("describes a dependency cycle and where its transactions appear in the history", () => {
   const history = [
     ...done(0, "txn", [["append", 1, 7]]),
     ...done(1, "txn", [["r", 1, null]], [["r", 1, []]]),
@@ -116,7 +116,7 @@ test("describes a cycle and the history positions of its transactions", () => {
   ]);
 });
 
-test("reports mismatched steps when the compat verdict is unknown", () => {
+test("reports transaction steps that differ from the request when compat mode cannot reach a verdict", () => {
   const requested = [["r", 1, null]];
   const history = [
     { process: 0, type: "invoke" as const, f: "txn", value: requested },
@@ -133,7 +133,7 @@ test("reports mismatched steps when the compat verdict is unknown", () => {
   });
 });
 
-test("returns unknown with a reason for an invalid history", () => {
+test("returns an unknown verdict with a reason when the history is malformed", () => {
   const { valid, problems } = txnListAppend(DEFAULT_PLAN).check(done(0, "txn", "nonsense"));
   expect(valid).toBe("unknown");
   expect(problems[0]!.what).toContain("invalid history");

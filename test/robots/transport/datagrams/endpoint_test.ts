@@ -16,8 +16,10 @@ const NAMES = ["r1", "r2", "r3"];
 /** Approximate duration of the fault phase, during which messages are sent. */
 const FAULTS_MS = 3000;
 
-/** Enough time after healing for all retransmissions, even at maximum backoff. */
-const HEALED_MS = 30_000;
+/**
+ * Time to wait after the faults end. It allows for all retransmissions, even at maximum backoff.
+ */
+const RECOVERY_MS = 30_000;
 
 const LINK_KINDS = RULE_KINDS.filter((kind) => /message|partition/.test(familyOf(kind) ?? ""));
 
@@ -77,7 +79,7 @@ describe("Endpoint under random faults", () => {
       sent.get(to)!.push(hexOf(bytes));
     }
     world.heal();
-    world.timers.advance(HEALED_MS);
+    world.timers.advance(RECOVERY_MS);
     for (const node of nodes) {
       expect(node.lost, "messages reported lost").toBe(0);
       expect(node.received.map(({ bytes }) => hexOf(bytes)).sort()).toEqual(sent.get(node)!.sort());
@@ -111,7 +113,7 @@ describe("Endpoint under 30% packet loss", () => {
     expect(times[0.99 * MESSAGES]).toBeLessThanOrEqual(500);
   });
 
-  test("loses about 30% of unreliable messages", () => {
+  test("loses about 30% of the messages sent without retransmission", () => {
     const times = latenciesMs(true);
     expect(times.length).toBeGreaterThan(0.6 * MESSAGES);
     expect(times.length).toBeLessThan(0.8 * MESSAGES);
@@ -166,7 +168,8 @@ describe("Link", () => {
     expect(a.lost).toBe(1000);
     expect(world.timers.pending).toBe(0);
     world.heal();
-    // Send enough to overflow b's window if it were still waiting for the abandoned segments.
+    // Send enough messages to overflow b's receive window if b is still waiting for dropped
+    // segments.
     for (let i = 0; i < 1000; i++) void a.endpoint.send(b.id, payload(i, 1000));
     world.timers.advance(1000);
     expect(b.received).toHaveLength(1001);
@@ -174,10 +177,10 @@ describe("Link", () => {
 });
 
 describe.each([
-  ["with a key", [KEY]],
-  ["without a key", []],
-])("restarts %s", (_label, keys) => {
-  test("reconnects to a restarted peer without delivering messages sent to its previous generation", () => {
+  ["with encryption", [KEY]],
+  ["without encryption", []],
+])("peer restarts %s", (_label, keys) => {
+  test("reconnects to a restarted peer without delivering messages sent before the restart", () => {
     const world = new UdpWorld("7");
     const [a, b] = pair(world, { keys });
     void a.endpoint.send(b.id, Buffer.from("first"));
@@ -252,7 +255,7 @@ describe("encryption keys", () => {
     for (const step of [() => {}, ...steps]) {
       step();
       for (let i = 0; i < 100; i++) {
-        // Send unreliably, so that retransmission cannot hide a loss.
+        // Disable retransmission so that it cannot hide a lost message.
         void a.endpoint.send(b.id, payload(sent, 10), sent > 0);
         void b.endpoint.send(a.id, payload(sent, 10), sent > 0);
         sent += 1;
@@ -286,7 +289,7 @@ test("retries an unresponsive address at a bounded rate and quickly finds a peer
   expect(a.peers.map(({ id }) => id)).toEqual(["b"]);
 });
 
-test("a reply sent during delivery carries the only acknowledgment", () => {
+test("piggybacks the acknowledgment on an immediate reply instead of sending it separately", () => {
   const world = new UdpWorld("1");
   const a = world.join("a");
   const b: UdpNode = world.join("b", {
@@ -297,11 +300,11 @@ test("a reply sent during delivery carries the only acknowledgment", () => {
   world.timers.advance(1000);
   const senders: string[] = [];
   world.sniff = (_datagram, from) => {
-    // An acknowledgment loop would keep virtual time from advancing.
+    // Break out of an endless exchange of acknowledgments, which would stall virtual time.
     if (senders.push(from) > 10) b.endpoint.close();
   };
   void a.endpoint.send(b.id, Buffer.from("ping"));
-  world.timers.advance(HEALED_MS);
+  world.timers.advance(RECOVERY_MS);
   expect(senders).toEqual(["a", "b"]);
   expect(a.endpoint.isBusy).toBe(false);
 });

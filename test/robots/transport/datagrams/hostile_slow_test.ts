@@ -1,6 +1,6 @@
 /**
- * Tests malicious datagrams. With a key, none is accepted; without one, none crashes the node.
- * Memory stays bounded in both cases.
+ * Tests that malicious datagrams are rejected when encryption is enabled and cannot crash a node
+ * when it is disabled. Memory use must stay bounded in both cases.
  */
 import { describe, expect, test } from "vitest";
 import { ByteWriter } from "../../../../robots/crdt/bytes.ts";
@@ -39,8 +39,10 @@ const NOISE = randomize(new Uint8Array(1100), seededRandom("noise"));
 /** Random bytes that exceed the maximum fragment size. */
 const LONG_NOISE = randomize(new Uint8Array(30_000), seededRandom("noise"));
 
-/** Number of IDs the attacker uses, below the peer limit. */
-const NAMES = 10;
+/**
+ * Number of node IDs that the attacker uses. It is below the number of peers that a node tracks.
+ */
+const ATTACKER_ID_COUNT = 10;
 
 /** Exchanges messages between two nodes and records the datagrams in both directions. */
 function recordTraffic(world: UdpWorld): [UdpNode, UdpNode, Uint8Array[]] {
@@ -77,7 +79,7 @@ test("rejects all forged, corrupted and replayed datagrams when a key is set", (
   expect(Buffer.from(b.received.at(-1)!.bytes).toString()).toBe("still there");
 });
 
-describe("without a key", () => {
+describe("without encryption", () => {
   /** A peer that completes handshakes and then violates the protocol. */
   class Attacker {
     readonly #world: UdpWorld;
@@ -143,7 +145,7 @@ describe("without a key", () => {
     const attacker = new Attacker(world, victim, random);
     const before = heapBytes();
     for (let i = 0; i < DATAGRAMS; i++) {
-      // Connect often at first, to exceed the peer limit.
+      // Connect often at first, to exceed the maximum number of peers that the victim tracks.
       if (i % (i < 20_000 ? 4 : 100) === 0) attacker.connect();
       attacker.attack();
       if (i % 1000 === 0) world.timers.advance(10);
@@ -162,7 +164,7 @@ describe("without a key", () => {
     const victim = world.join("v");
     const attacker = new Attacker(world, victim, seededRandom("hostile"));
     const before = heapBytes();
-    for (let name = 0; name < NAMES; name++) {
+    for (let name = 0; name < ATTACKER_ID_COUNT; name++) {
       attacker.connect();
       // Skip sequence number 0, so that the window never advances past the later fragments.
       for (let seq = 1; seq < REPLAY_WINDOW_SIZE; seq++) {
@@ -172,8 +174,11 @@ describe("without a key", () => {
         attacker.attack(content.finish());
       }
     }
-    expect(heapBytes() - before).toBeLessThan(NAMES * REPLAY_WINDOW_SIZE * 2 * DATAGRAM_BYTES_MAX);
-    // Referencing the victim here also keeps it from being collected before the measurement.
+    expect(heapBytes() - before).toBeLessThan(
+      ATTACKER_ID_COUNT * REPLAY_WINDOW_SIZE * 2 * DATAGRAM_BYTES_MAX,
+    );
+    // Using `victim` here also prevents it from being garbage-collected before the heap is
+    // measured.
     expect(victim.received).toEqual([]);
   });
 });

@@ -25,7 +25,7 @@ interface Sent {
   readonly text: string;
 }
 
-/** One generation of a node that sends numbered messages. */
+/** A node that sends numbered messages. Each restart creates a new instance. */
 class TestNode implements SystemNode<Uint8Array, number> {
   readonly received: string[] = [];
   /** Number of messages reported as lost because their recipient crashed. */
@@ -72,7 +72,7 @@ class TestNode implements SystemNode<Uint8Array, number> {
   }
 }
 
-/** Checks exactly-once delivery, tracking the sending and receiving generation of each message. */
+/** Checks exactly-once delivery, tracking which process sent and received each message. */
 class EachArrivesOnce implements Invariant<TestNode, number> {
   readonly name = "each_arrives_once";
   readonly #present = new Map<string, TestNode>();
@@ -111,7 +111,7 @@ const system: System<Uint8Array, number, TestNode> = {
   codec: { encode: (datagram) => datagram, decode: (datagram) => datagram },
 };
 
-test("delivers each message between surviving processes once or reports it as lost", () => {
+test("each message between surviving processes is either delivered once or reported as lost", () => {
   const simulate = simulateSystem(system);
   let restarts = 0;
   for (let seed = 1; seed <= runs(100, 5000); seed++) {

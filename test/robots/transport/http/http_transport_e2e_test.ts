@@ -101,7 +101,7 @@ test("delivers a message to a server that starts after it was sent", async () =>
   expect(b.texts).toEqual(["a: hello"]);
 });
 
-test("backs off from a non-peer server until a request arrives from its address", async () => {
+test("backs off from a server that is not a peer until a request arrives from its address", async () => {
   let requests = 0;
   const server = createServer((_, response) => {
     requests += 1;
@@ -157,7 +157,7 @@ test("delivers over HTTPS with a custom CA", async (context) => {
   expect(b.texts).toEqual(["a: hello"]);
 });
 
-test("delivers through handle() on a Fetch API server", async () => {
+test("delivers messages through handle() on a server that uses the Fetch API", async () => {
   const server = createServer();
   const address = `127.0.0.1:${await listen(server)}`;
   const [a, b] = [await open("a", `${address}/a`), await open("b", `${address}/b`)];

@@ -31,7 +31,7 @@ interface Delivery {
 
 /** Creates an outbox whose deliveries are completed manually by the test. */
 function fixture(limits: Partial<OutboxOptions> = {}) {
-  const flights: Delivery[] = [];
+  const deliveries: Delivery[] = [];
   const batches: OutboxBatch[] = [];
   const losses: [number, string][] = [];
   let inFlightPeak = 0;
@@ -42,11 +42,11 @@ function fixture(limits: Partial<OutboxOptions> = {}) {
       const { promise, resolve } = Promise.withResolvers<void>();
       const delivery: Delivery = {
         batch,
-        complete: () => (flights.splice(flights.indexOf(delivery), 1), resolve()),
+        complete: () => (deliveries.splice(deliveries.indexOf(delivery), 1), resolve()),
       };
-      flights.push(delivery);
+      deliveries.push(delivery);
       batches.push(batch);
-      inFlightPeak = Math.max(inFlightPeak, flights.length);
+      inFlightPeak = Math.max(inFlightPeak, deliveries.length);
       return promise;
     },
     lost: (count, reason) => losses.push([count, reason]),
@@ -57,7 +57,15 @@ function fixture(limits: Partial<OutboxOptions> = {}) {
     const sent = outbox.add(Buffer.from(text), { id: text, kind: "summary" });
     return sent.then(() => void settled.add(text));
   };
-  return { outbox, add, flights, batches, losses, settled, inFlightPeak: () => inFlightPeak };
+  return {
+    outbox,
+    add,
+    deliveries,
+    batches,
+    losses,
+    settled,
+    inFlightPeak: () => inFlightPeak,
+  };
 }
 
 /** Waits one event loop turn. */
@@ -72,7 +80,7 @@ function textsOf(batches: readonly OutboxBatch[]): string[] {
   return entries.flatMap(({ messages }) => messages.map((bytes) => Buffer.from(bytes).toString()));
 }
 
-test("combines messages added in the same turn into one batch with one entry", async () => {
+test("combines messages added in the same event loop turn into one batch with one stream entry", async () => {
   const { add, batches } = fixture();
   for (const text of ["a", "b", "c"]) void add(text);
   expect(batches).toEqual([]);
@@ -85,7 +93,7 @@ test("combines messages added in the same turn into one batch with one entry", a
   expect(textsOf(batches)).toEqual(["a", "b", "c"]);
 });
 
-test("collapses consecutive equal kinds and omits unlabeled messages from the labels", async () => {
+test("lists consecutive messages of the same kind once in an entry's labels and omits unlabeled messages", async () => {
   const { outbox, batches } = fixture();
   for (const kind of ["summary", "summary", "update", "summary"]) {
     void outbox.add(Buffer.from("x"), { id: kind, kind });
@@ -99,19 +107,19 @@ test("collapses consecutive equal kinds and omits unlabeled messages from the la
 });
 
 test("queues messages while two batches are in flight and sends them when one completes", async () => {
-  const { add, batches, flights, inFlightPeak } = fixture();
+  const { add, batches, deliveries, inFlightPeak } = fixture();
   for (const text of ["a", "b", "c", "d"]) {
     void add(text);
     await turn();
   }
   expect(batches.map((batch) => textsOf([batch]))).toEqual([["a"], ["b"]]);
-  flights[0]!.complete();
+  deliveries[0]!.complete();
   await turn();
   expect(textsOf(batches.slice(2))).toEqual(["c", "d"]);
   expect(inFlightPeak()).toBe(IN_FLIGHT_MAX);
 });
 
-test("splits entries at the message limit", async () => {
+test("starts a new stream entry when the current one has the maximum number of messages", async () => {
   const { add, batches } = fixture({ entryMessagesMax: 3 });
   for (let i = 0; i < 8; i++) void add(`${i}`);
   await turn();
@@ -119,20 +127,20 @@ test("splits entries at the message limit", async () => {
   expect(batches[0]!.entries.map(({ messages }) => messages.length)).toEqual([3, 3, 2]);
 });
 
-test("splits entries at the byte limit and gives an oversized message its own entry", async () => {
+test("starts a new stream entry at the byte limit and gives an oversized message its own entry", async () => {
   const { add, batches } = fixture({ entryBytesMax: 10 });
   for (const size of [4, 6, 1, 25, 9, 1, 1]) void add("x".repeat(size));
   await turn();
   expect(batches[0]!.entries.map(({ bytes }) => bytes)).toEqual([10, 1, 25, 10, 1]);
 });
 
-test("sends arbitrary messages once, in order and within the entry limits", () => {
+test("sends arbitrary messages once and in order, without exceeding the limits of a stream entry", () => {
   const bursts = fc.array(fc.array(fc.integer({ min: 0, max: 30 }), { maxLength: 20 }), {
     maxLength: 10,
   });
   return fc.assert(
     fc.asyncProperty(bursts, fc.integer({ min: 1, max: 5 }), async (sizes, entryMessagesMax) => {
-      const { add, batches, flights, outbox, inFlightPeak } = fixture({
+      const { add, batches, deliveries, outbox, inFlightPeak } = fixture({
         entryMessagesMax,
         entryBytesMax: 40,
       });
@@ -145,11 +153,11 @@ test("sends arbitrary messages once, in order and within the entry limits", () =
           promises.push(add(text));
         }
         await turn();
-        if (burst % 2 === 1) flights[0]?.complete();
+        if (burst % 2 === 1) deliveries[0]?.complete();
       }
       const closing = outbox.close();
-      while (flights.length > 0) {
-        flights[0]!.complete();
+      while (deliveries.length > 0) {
+        deliveries[0]!.complete();
         await turn();
       }
       await Promise.all([closing, ...promises]);
@@ -169,49 +177,49 @@ test("sends arbitrary messages once, in order and within the entry limits", () =
 });
 
 test("splits a large backlog into batches of bounded size", async () => {
-  const { add, batches, flights } = fixture();
+  const { add, batches, deliveries } = fixture();
   const all = Array.from({ length: 5000 }, (_, i) => `${i}`);
   for (const text of all) void add(text);
   for (let rounds = 0; textsOf(batches).length < all.length; rounds++) {
     expect(rounds).toBeLessThan(10);
     await turn();
-    flights[0]?.complete();
+    deliveries[0]?.complete();
   }
   expect(textsOf(batches)).toEqual(all);
   for (const { messageCount } of batches) expect(messageCount).toBeLessThan(BATCH_MESSAGES + 64);
 });
 
 test("add() resolves only after its message has been sent", async () => {
-  const { add, flights, settled } = fixture();
+  const { add, deliveries, settled } = fixture();
   void add("a");
   await turn();
   void add("b");
   await turn();
   expect([...settled]).toEqual([]);
-  flights[1]!.complete();
+  deliveries[1]!.complete();
   await turn();
   expect([...settled]).toEqual(["b"]);
-  flights[0]!.complete();
+  deliveries[0]!.complete();
   await turn();
   expect([...settled]).toEqual(["b", "a"]);
 });
 
 test("add() stays pending for a message that overflowed into a second batch", async () => {
-  const { add, flights, settled } = fixture();
+  const { add, deliveries, settled } = fixture();
   for (let i = 0; i < BATCH_MESSAGES; i++) void add(`${i}`);
   void add("left over");
   await turn();
   void add("one more");
   await turn();
-  expect(flights).toHaveLength(2);
-  expect(textsOf([flights[1]!.batch])).toEqual(["left over"]);
-  flights[0]!.complete();
+  expect(deliveries).toHaveLength(2);
+  expect(textsOf([deliveries[1]!.batch])).toEqual(["left over"]);
+  deliveries[0]!.complete();
   await turn();
   expect(settled.has("left over")).toBe(false);
 });
 
-test("reports new messages as lost at the queue limit and accepts more after draining", async () => {
-  const { outbox, losses, flights } = fixture();
+test("reports new messages as lost while the queue is full and accepts more once it drains", async () => {
+  const { outbox, losses, deliveries } = fixture();
   const bytes = Buffer.from("x");
   for (let i = 0; i < WAITING_MESSAGES_MAX; i++) void outbox.add(bytes, undefined);
   expect(losses).toEqual([]);
@@ -219,7 +227,7 @@ test("reports new messages as lost at the queue limit and accepts more after dra
   expect(losses).toEqual([[1, "outbox-full"]]);
   await dropped;
   await turn();
-  expect(flights[0]!.batch.messageCount).toBeGreaterThanOrEqual(BATCH_MESSAGES);
+  expect(deliveries[0]!.batch.messageCount).toBeGreaterThanOrEqual(BATCH_MESSAGES);
   void outbox.add(bytes, undefined);
   expect(losses).toHaveLength(1);
 });
@@ -237,20 +245,20 @@ test("reports a message that exceeds the byte limit as lost but accepts a smalle
 });
 
 test("close() sends all queued messages and settles every promise", async () => {
-  const { outbox, add, flights, batches, settled } = fixture({ entryMessagesMax: 1 });
+  const { outbox, add, deliveries, batches, settled } = fixture({ entryMessagesMax: 1 });
   const all = Array.from({ length: 3 * BATCH_MESSAGES }, (_, i) => `${i}`);
   const promises = all.map(add);
   const closing = outbox.close();
   const early = await Promise.race([closing.then(() => "closed"), turn().then(() => "waiting")]);
   expect(early).toBe("waiting");
   for (let rounds = 0; rounds < 10; rounds++) {
-    flights[0]?.complete();
+    deliveries[0]?.complete();
     await turn();
   }
   await Promise.all([closing, ...promises]);
   expect(textsOf(batches)).toEqual(all);
   expect(settled.size).toBe(all.length);
-  expect(flights).toEqual([]);
+  expect(deliveries).toEqual([]);
 });
 
 test("close() on an idle outbox resolves immediately and is idempotent", async () => {
@@ -261,13 +269,13 @@ test("close() on an idle outbox resolves immediately and is idempotent", async (
 });
 
 test("a stalled batch does not block later batches", async () => {
-  const { add, batches, flights } = fixture();
+  const { add, batches, deliveries } = fixture();
   void add("stuck");
   await turn();
   for (let i = 0; i < 5; i++) {
     void add(`${i}`);
     await turn();
-    flights[1]!.complete();
+    deliveries[1]!.complete();
     await turn();
   }
   expect(textsOf(batches)).toEqual(["stuck", "0", "1", "2", "3", "4"]);

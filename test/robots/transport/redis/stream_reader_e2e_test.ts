@@ -76,7 +76,7 @@ test("delivers existing and new entries once and in order", async () => {
   expect(texts()).toEqual(numbers(1, 60));
 });
 
-test("delivers a backlog larger than one read", async () => {
+test("delivers a backlog that is too large for a single XREAD call", async () => {
   const { admin, key, start, texts, entries } = await fixture();
   const pipeline = admin.pipeline();
   for (const n of numbers(1, 1300)) pipeline.xadd(key, "*", "n", n);
@@ -151,7 +151,7 @@ test("resumes after Redis restarts empty with lower entry IDs", async () => {
   expect(texts()).toEqual(["ahead", "behind"]);
 });
 
-test("resumes after Redis is paused beyond the read deadline", async () => {
+test("resumes after Redis is paused for longer than the read timeout", async () => {
   const { url, pid } = await startRedis();
   const { add, admin, start, texts, entries } = await fixture(url);
   start();
@@ -181,7 +181,7 @@ test("delivers nothing after close()", async () => {
 
 test("close() does not wait for a blocking read to time out", async () => {
   const closingMs: number[] = [];
-  // Use the fastest of several rounds, since the machine may be busy.
+  // Use the fastest of several measurements, since the machine may be busy.
   for (let round = 0; round < 5; round++) {
     const { admin, name, reader, start } = await fixture();
     start();
@@ -226,7 +226,7 @@ test("stops mid-batch when closed from the entry handler", async () => {
   expect(seen).toEqual(numbers(1, 2));
 });
 
-test("trims an entry with the maximum sequence number", async () => {
+test("trims an entry whose stream ID has the maximum sequence number", async () => {
   const { add, admin, key, start, entries } = await fixture();
   await add(1, "5-18446744073709551615");
   start();

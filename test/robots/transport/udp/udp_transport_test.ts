@@ -39,7 +39,7 @@ async function open(name: string, options: Partial<UdpTransportOptions> = {}): P
 }
 
 describe("openUdpTransport()", () => {
-  test("requires a key or insecure for a non-loopback address", async () => {
+  test("requires an encryption key or the insecure option for a non-loopback address", async () => {
     await expect(open("a", { host: "0.0.0.0" })).rejects.toThrow(
       /^cannot listen on non-loopback address .*: set a cluster key or "insecure: true"$/,
     );
@@ -98,7 +98,7 @@ test("ignores a datagram from source port 0", async () => {
 });
 
 test.each(["127.0.0.1:0", "no-port", "[]:1"])(
-  "a mesh tolerates a peer that advertises %s",
+  "a mesh keeps working when a peer advertises the address %s",
   async (address) => {
     await using a = await Mesh.open({ id: "a" });
     const events: unknown[] = [];

@@ -187,7 +187,7 @@ const PIECES = [
   "\u200b",
 ];
 
-it("produces censored text that passes a second check", () => {
+it("produces censored text that passes moderation when checked again", () => {
   fc.assert(
     fc.property(fc.array(fc.constantFrom(...PIECES), { maxLength: 30 }), (pieces) => {
       const verdict = moderator.check(pieces.join(""));

@@ -21,14 +21,14 @@ type HostInvariant = Invariant<HostNode, Operation>;
  * A host that has not renewed its leases for this long is considered down or partitioned from
  * Redis.
  */
-const SILENT_MS_MAX = 1000;
+const HOST_TIMEOUT_MS = 1000;
 
 /** Interval between invariant checks, which is short relative to the bounds being checked. */
 const CHECK_INTERVAL_MS = 100;
 
 /**
- * Time for a lease to expire, the robot to count as abandoned, and a host to start it after one
- * command timeout.
+ * Maximum failover time: the lease expires, the robot is detected as abandoned, and another host
+ * starts it. Allows for one command timeout.
  */
 const TAKEOVER_MS_MAX = LEASE_MS + ABANDONED_MS + COMMAND_TIMEOUT_MS;
 
@@ -54,12 +54,13 @@ class NodeTracker {
   /** Returns the hosts that are up and can reach Redis. */
   connected(nowMs: number): SimulatedHost[] {
     return [...this.#hosts.values()]
-      .filter(({ node, atMs }) => Math.min(atMs, node.lastPollMs) > nowMs - SILENT_MS_MAX)
+      .filter(({ node, atMs }) => Math.min(atMs, node.lastPollMs) > nowMs - HOST_TIMEOUT_MS)
       .map(({ node }) => node);
   }
 
   /**
-   * Checks that each host has been either continuously healthy or continuously silent for `forMs`.
+   * Checks that each host has been either continuously healthy or continuously unreachable for
+   * `forMs`.
    */
   isStable(nowMs: number, forMs: number): boolean {
     const connected = this.connected(nowMs);
@@ -73,7 +74,7 @@ class NodeTracker {
 }
 
 /** Two connected hosts never run the same robot for longer than one lease period. */
-export function neverTwice(): HostInvariant {
+export function noDuplicateRobots(): HostInvariant {
   const tracker = new NodeTracker();
   const sinceMs = new Map<RobotId, number>();
   return {
@@ -95,7 +96,7 @@ export function neverTwice(): HostInvariant {
 }
 
 /** After its host fails, a robot restarts on a healthy host within `TAKEOVER_MS_MAX`. */
-export function takenOver(robots: readonly RobotId[]): HostInvariant {
+export function failsOverInTime(robots: readonly RobotId[]): HostInvariant {
   const tracker = new NodeTracker();
   const heldMs = new Map(robots.map((robot) => [robot, 0]));
   return {
@@ -103,7 +104,7 @@ export function takenOver(robots: readonly RobotId[]): HostInvariant {
     afterStep(at) {
       if (!tracker.observe(at)) return undefined;
       const hosts = tracker.connected(at.atMs);
-      // A robot that is waiting for its restart also counts as held.
+      // A robot that is waiting to be restarted still counts as assigned to its host.
       for (const robot of hosts.flatMap((host) => host.robots.held)) heldMs.set(robot, at.atMs);
       const totalCapacity = hosts.reduce((sum, { capacity }) => sum + capacity, 0);
       if (totalCapacity < robots.length || !tracker.isStable(at.atMs, TAKEOVER_MS_MAX))
@@ -141,7 +142,7 @@ export function staysDown(): HostInvariant {
   };
 }
 
-/** Restarts of a crash-looping robot back off. */
+/** Checks that a robot that keeps crashing is restarted with backoff. */
 export function crashLoopsSlowDown(): HostInvariant {
   return {
     name: "crash_loops_slow_down",

@@ -11,14 +11,14 @@ import { type RobotId, robotId } from "../../../../../robots/engine/ids.ts";
 import {
   crashLoopsSlowDown,
   type HostNode,
-  neverTwice,
+  noDuplicateRobots,
   staysDown,
-  takenOver,
+  failsOverInTime,
 } from "./host_invariants.ts";
 import { type HostMessage, RedisNode } from "./redis_node.ts";
 import { type Operation, SimulatedHost } from "./simulated_host.ts";
 
-/** The system has converged once no robot has moved for this long. */
+/** The system has converged once no robot has moved between hosts for this long. */
 const STABLE_MS = 5000;
 
 export interface HostSystemOptions {
@@ -46,7 +46,12 @@ export function hostSystem({
       kill: Math.floor(random() * 2 * slots),
       forMs: random() < 0.5 ? 0 : 2 * LEASE_MS,
     }),
-    invariants: () => [neverTwice(), takenOver(healthy), staysDown(), crashLoopsSlowDown()],
+    invariants: () => [
+      noDuplicateRobots(),
+      failsOverInTime(healthy),
+      staysDown(),
+      crashLoopsSlowDown(),
+    ],
     converged: (nodes) =>
       isSettled(
         nodes.filter((node) => node instanceof SimulatedHost),
@@ -68,7 +73,8 @@ function isSettled(hosts: readonly SimulatedHost[], healthy: readonly RobotId[])
     (host, index) =>
       host.stableMs >= STABLE_MS &&
       host.robots.held.length === host.running.length &&
-      // Failed robots still count toward the shares, so allow one extra.
+      // Failed robots are still counted when robots are divided among hosts, so allow one extra
+      // robot per host.
       host.running.length <= shares.get(String(index))! + 1,
   );
 }

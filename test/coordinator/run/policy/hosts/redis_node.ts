@@ -12,9 +12,9 @@ import { SimulatedRedis } from "./simulated_redis.ts";
 type Method = Exclude<keyof SimulatedRedis, symbol>;
 
 export interface Command {
-  /** The sender's name, unique to each generation of a host. */
+  /** Name of the sending host. It changes each time the host restarts. */
   readonly host: string;
-  /** Sequence number, which keeps increasing across a host's generations. */
+  /** Sequence number, which keeps increasing across host restarts. */
   readonly number: number;
   readonly method: Method;
   readonly args: readonly unknown[];
@@ -29,7 +29,7 @@ export interface Reply {
 export type HostMessage = Command | Reply;
 
 export class RedisNode implements SystemNode<HostMessage, unknown> {
-  /** When the last command from each host arrived. */
+  /** Time at which the last command from each host arrived. */
   readonly lastCommandMs = new Map<string, number>();
   readonly #world: SystemEnvironment<HostMessage>;
   readonly #redis: SimulatedRedis;

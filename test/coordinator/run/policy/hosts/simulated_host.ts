@@ -26,10 +26,10 @@ const POLL_MS = RENEW_MS / 2;
 /** Number of start jobs that a host processes concurrently. */
 const WORKERS = 2;
 
-/** Sequence numbers reserved for each generation. */
+/** Size of the range of command sequence numbers reserved for each start of a host. */
 const COMMANDS_MAX = 1e6;
 
-/** Polling delay when the queue is empty or the host is full. */
+/** Polling delay when the queue is empty or the host has no spare capacity. */
 const IDLE_MS = 200;
 
 /** Probability that a process hangs when asked to exit. */
@@ -59,7 +59,7 @@ interface SimulatedProcess extends RobotProcess {
 export class SimulatedHost implements SystemNode<HostMessage, Operation> {
   readonly capacity: number;
   readonly robots: HostedRobots<SimulatedProcess>;
-  /** Start of the current streak of timely lease renewals. */
+  /** Time since which every lease renewal has succeeded on schedule. */
   healthySinceMs = Infinity;
   /** Time of the last successful lease renewal and heartbeat. */
   lastPollMs = -Infinity;
@@ -73,7 +73,7 @@ export class SimulatedHost implements SystemNode<HostMessage, Operation> {
   #commands: number;
   #beat = 0;
   #polling = false;
-  /** When a robot last started or exited on this host. */
+  /** Time at which a robot last started or exited on this host. */
   #changedMs: number;
 
   constructor(plan: HostPlan, world: SystemEnvironment<HostMessage>) {
@@ -117,7 +117,7 @@ export class SimulatedHost implements SystemNode<HostMessage, Operation> {
     return this.#world.nowMs() - this.#changedMs;
   }
 
-  /** Renews leases, rebalances and adopts robots, mirroring `Host`. */
+  /** Renews leases, rebalances robots and takes over abandoned ones, as the real `Host` does. */
   #poll(): void {
     this.#world.after(POLL_MS, () => this.#poll());
     if (this.#polling) return;
@@ -191,7 +191,8 @@ export class SimulatedHost implements SystemNode<HostMessage, Operation> {
       this.starts.push({ robot, atMs: this.#world.nowMs() });
       settle(true);
     };
-    // The second command models the round trip that fetches the generation and the share.
+    // The second command models the round trip in which a real host fetches the robot's generation
+    // number and its share of the secret.
     const acquired = (hasLease: boolean): void =>
       hasLease ? this.#send("holders", [[robot]], start, fail) : fail();
     this.#send("acquire", [robot], acquired, fail);

@@ -33,7 +33,7 @@ export class SimulatedRedis {
     return this.#holder(robot) === holder;
   }
 
-  /** Returns the robots whose lease another host holds. */
+  /** Renews the given leases and returns the robots whose leases are held by another host. */
   renew(holder: string, robots: readonly RobotId[]): RobotId[] {
     const lost = robots.filter((robot) => (this.#holder(robot) ?? holder) !== holder);
     for (const robot of robots) if (!lost.includes(robot)) this.#hold(robot, holder);
@@ -80,7 +80,7 @@ export class SimulatedRedis {
     return null;
   }
 
-  /** Completes a job, or requeues it if the host was full. */
+  /** Completes a job, or requeues it if the host had no spare capacity. */
   settle(_host: string, robot: RobotId, hadCapacity: boolean): void {
     this.#requests.delete(robot);
     if (!hadCapacity) this.#requests.set(robot, 0);

@@ -1,4 +1,6 @@
-/** Tests share distribution, restarts and share deletion in `SecretPopulation`. */
+/**
+ * Tests how `SecretPopulation` assigns words to robots, restarts robots and deletes their words.
+ */
 import { expect, test } from "vitest";
 
 import {
@@ -37,12 +39,12 @@ test("assigns each word to the configured number of robots", () => {
   }
 });
 
-test("derives the shares from the seed", () => {
+test("derives the initial word assignment from the seed", () => {
   expect(shares("5")).toEqual(shares("5"));
   expect(shares("5")).not.toEqual(shares("6"));
 });
 
-test("restarts a robot with only its share and increments its generation", () => {
+test("restarts a robot with only its initial words and increments its generation", () => {
   const robots = population();
   expect(robots.robot(1)).toBeUndefined();
   robots.begin(1, 2_000, 2);
@@ -61,7 +63,7 @@ test("restarts a robot with only its share and increments its generation", () =>
   expect(robots.generations[0]).toBe(0);
 });
 
-test("allows deleting a share only if all its words exist in other shares", () => {
+test("allows a robot's initial words to be deleted only if other robots have copies of all of them", () => {
   const robots = population({ robots: 2, copies: 2 });
   expect([robots.mayForget(0), robots.mayForget(1)]).toEqual([true, true]);
   robots.forget(0);
@@ -72,12 +74,12 @@ test("allows deleting a share only if all its words exist in other shares", () =
   expect(robots.replica(0).known.count).toBe(0);
 });
 
-test("allows deleting no share if each word has one copy", () => {
+test("does not allow any robot's words to be deleted if each word has only one copy", () => {
   const robots = population({ copies: 1 });
   for (let robot = 0; robot < 4; robot++) expect(robots.mayForget(robot)).toBe(false);
 });
 
-test("provides a live view that stays current across restarts", () => {
+test("provides a view of a robot that stays up to date across restarts", () => {
   const robots = population();
   let clockMs = 5;
   const view = robots.view(2, () => clockMs);
@@ -92,7 +94,7 @@ test("provides a live view that stays current across restarts", () => {
   expect([view.generation, view.clockMs]).toEqual([2, 8]);
 });
 
-test("loads the correct robot from shared state in any access order", () => {
+test("returns the correct state for each robot, in any access order, when all robots share one object", () => {
   const scenario = { ...DEFAULT_SCENARIO, robots: 3, words: 70 };
   const robots = new SecretPopulation(scenario, true);
   for (let i = 0; i < 3; i++) robots.begin(i, 0, i);

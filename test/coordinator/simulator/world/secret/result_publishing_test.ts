@@ -1,4 +1,7 @@
-/** Tests that one robot wins and writes the file despite claim, write and store faults. */
+/**
+ * Tests that one robot wins and writes the output file even if claiming the winner key, writing the
+ * file or accessing the store fails.
+ */
 import { expect, test } from "vitest";
 
 import type { Scenario } from "../../../../../coordinator/simulator/world/scenario.ts";
@@ -23,7 +26,7 @@ function results(run: Recording): string[] {
   return stepsOf(run, "claimed").map(({ robot, result }) => `r${robot + 1} ${result}`);
 }
 
-test("exactly one robot wins and writes the file without faults", () => {
+test("when there are no faults, exactly one robot wins and writes the file", () => {
   const run = runChecked([]);
   const claims = stepsOf(run, "claimed");
   expect(claims.filter(({ result }) => result === "won")).toHaveLength(1);
@@ -33,7 +36,7 @@ test("exactly one robot wins and writes the file without faults", () => {
   expect(stepsOf(run, "wrote")).toMatchObject([{ robot: winner, bytes: 36 }]);
 });
 
-test("a winner that crashes before the claim reply resumes after restarting", () => {
+test("a robot that crashes before learning that it won resumes as the winner after restarting", () => {
   const run = runChecked([{ kind: "crash-at-claim", times: 1 }]);
   const [crash] = stepsOf(run, "generation-ended");
   expect(stepsOf(run, "generation-ended")).toHaveLength(1);
@@ -42,7 +45,7 @@ test("a winner that crashes before the claim reply resumes after restarting", ()
   expect(stepsOf(run, "wrote")).toMatchObject([{ robot: crash!.robot }]);
 });
 
-test("a winner that crashes while writing writes the file after restarting", () => {
+test("a winner that crashes in the middle of writing the file rewrites it after restarting", () => {
   const run = runChecked([{ kind: "crash-at-write", times: 2 }]);
   const crashes = stepsOf(run, "generation-ended");
   expect(crashes).toHaveLength(2);
@@ -52,7 +55,7 @@ test("a winner that crashes while writing writes the file after restarting", () 
   expect(stepsOf(run, "wrote")).toHaveLength(1);
 });
 
-test("the winner retries its claim after a lost reply and still wins", () => {
+test("a robot requests the winner key again if the reply is lost, and still wins", () => {
   const run = runChecked([{ kind: "claim-reply-loss", rate: 1 }]);
   const claims = stepsOf(run, "claimed");
   expect(claims.every(({ atMs }) => atMs >= 3000)).toBe(true);
@@ -60,13 +63,13 @@ test("the winner retries its claim after a lost reply and still wins", () => {
   expect(run.outcome.fired[0]).toBeGreaterThan(3);
 });
 
-test("claim-delay postpones the claim result", () => {
+test("the claim-delay fault delays the reply to a request for the winner key", () => {
   const [soon] = stepsOf(runChecked([]), "claimed");
   const [late] = stepsOf(runChecked([{ kind: "claim-delay", delayMs: 700 }]), "claimed");
   expect(late!.atMs).toBeGreaterThan(soon!.atMs + 100);
 });
 
-test("a store outage postpones the claim result", () => {
+test("a store outage delays the reply to a request for the winner key", () => {
   const rule: Rule = { kind: "store-outage", everyMs: 6000, forMs: 6000, afterMs: 0 };
   const run = runChecked([rule]);
   const [withOutage] = stepsOf(run, "claimed");
@@ -81,7 +84,7 @@ test("a failed file write is retried", () => {
   expect(stepsOf(run, "wrote").map(({ atMs }) => atMs >= 3000)).toEqual([true]);
 });
 
-test("the winner claims again after the store loses the key", () => {
+test("the winner claims the winner key again after the store loses it", () => {
   const run = runChecked([{ kind: "store-amnesia", everyMs: 1000 }]);
   expect(stepsOf(run, "store-forgot").length).toBeGreaterThan(0);
   expect(stepsOf(run, "claimed").length).toBeGreaterThan(3);

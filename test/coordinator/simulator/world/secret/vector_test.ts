@@ -35,7 +35,7 @@ interface RunHistory {
   readonly rounds: number | undefined;
   readonly messages: number;
   readonly payloads: number;
-  /** Known words by round and robot. Round 0 holds the initial shares. */
+  /** Indexes of the known words, by round and then by robot. Round 0 holds the initial words. */
   readonly known: number[][][];
 }
 
@@ -70,7 +70,8 @@ function runEngine(setting: Setting, roundsMax: number): RunHistory {
   const now: number[][] = Array.from({ length: robots }, () => []);
   const known = Array.from({ length: roundsMax + 1 }, () => [] as number[][]);
   const outcome = simulate(scenario, {
-    // The run is cut short on purpose, which the convergence checker would report.
+    // Disable the checkers, because stopping the run early would be reported as a failure to
+    // converge.
     checked: false,
     recorder: (step) => {
       if (step.kind !== "generation-started" && step.kind !== "learned") return;
@@ -89,19 +90,22 @@ describe.each(EXCHANGES)("vector model with %s", (exchange) => {
     [0.3, "messages"],
     [0.3, "updates"],
     [0.6, "messages"],
-  ] as const)("matches the engine in every round with loss rate %f on %s", (loss, lossOf) => {
-    for (const [i, robots] of [2, 3, 7, 31].entries()) {
-      for (const words of [1, 32, 65]) {
-        const copies = Math.min(robots - 1, 1 + i);
-        const seed = `${robots}:${words}`;
-        const setting = { robots, words, copies, exchange, loss, lossOf, seed };
-        const model = runModel(setting);
-        expect(runEngine(setting, model.rounds!), JSON.stringify(setting)).toEqual(model);
+  ] as const)(
+    "matches the full simulator after every round when a fraction %f of %s is dropped",
+    (loss, lossOf) => {
+      for (const [i, robots] of [2, 3, 7, 31].entries()) {
+        for (const words of [1, 32, 65]) {
+          const copies = Math.min(robots - 1, 1 + i);
+          const seed = `${robots}:${words}`;
+          const setting = { robots, words, copies, exchange, loss, lossOf, seed };
+          const model = runModel(setting);
+          expect(runEngine(setting, model.rounds!), JSON.stringify(setting)).toEqual(model);
+        }
       }
-    }
-  });
+    },
+  );
 
-  test("matches the engine when the robots span several batches", () => {
+  test("matches the full simulator when there are too many robots for one batch", () => {
     const most = { robots: 600, words: 5, copies: 1, loss: 0.3, seed: "many" };
     const setting: Setting = { ...most, exchange, lossOf: "messages" };
     const model = runModel(setting);
@@ -112,7 +116,7 @@ describe.each(EXCHANGES)("vector model with %s", (exchange) => {
 describe("simulateVector", () => {
   const options: VectorOptions = { robots: 1000, words: 64, loss: 0.2, seed: "x" };
 
-  test("reports known words and complete robots for every round", () => {
+  test("reports, for every round, the number of known words and of robots with the whole secret", () => {
     const { rounds, known, complete, messages, payloads } = simulateVector(options);
     expect(known).toHaveLength(rounds! + 1);
     expect(complete).toHaveLength(rounds! + 1);
@@ -123,14 +127,14 @@ describe("simulateVector", () => {
     expect(payloads).toBeGreaterThan(1000);
   });
 
-  test("is deterministic per seed and differs between seeds", () => {
+  test("gives the same result for the same seed and different results for different seeds", () => {
     expect(simulateVector(options)).toEqual(simulateVector(options));
     expect(simulateVector({ ...options, seed: "y" }).traceHash).not.toBe(
       simulateVector(options).traceHash,
     );
   });
 
-  test("returns undefined rounds if it reaches roundsMax", () => {
+  test("leaves the round count undefined if the robots do not converge within roundsMax", () => {
     const gaveUp = simulateVector({ ...options, roundsMax: 3 });
     expect(gaveUp.rounds).toBeUndefined();
     expect(gaveUp.complete).toHaveLength(4);
@@ -159,7 +163,7 @@ describe("simulateVector validation", () => {
     expect(call).toThrow(problem);
   });
 
-  test("rejects a cluster that does not fit in memory and reports the required size", () => {
+  test("rejects a cluster that does not fit in memory and reports how much memory it needs", () => {
     const options = { ...good, robots: 100_000_000, loss: 0.1 };
     expect(() => simulateVector(options, 2 ** 30)).toThrow(
       "100000000 robots with 64 words need 3.9 GB, but only 1.0 GB is free: use fewer robots or words",
@@ -170,7 +174,10 @@ describe("simulateVector validation", () => {
 
 const LOSSES: readonly LossOf[] = ["messages", "updates"];
 
-test.each(LOSSES)("lossPlan for %s has one loss rule, or none at rate 0", (lossOf) => {
-  expect(lossPlan(0, lossOf).rules).toEqual([]);
-  expect(lossPlan(0.25, lossOf).rules).toMatchObject([{ kind: "loss", rate: 0.25 }]);
-});
+test.each(LOSSES)(
+  "lossPlan returns one rule that drops %s, or no rules if the loss rate is 0",
+  (lossOf) => {
+    expect(lossPlan(0, lossOf).rules).toEqual([]);
+    expect(lossPlan(0.25, lossOf).rules).toMatchObject([{ kind: "loss", rate: 0.25 }]);
+  },
+);

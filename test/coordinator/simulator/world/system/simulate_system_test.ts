@@ -25,7 +25,7 @@ function scenarioOf(seed: number): Scenario {
 }
 
 describe("persistent counter", () => {
-  test("loses no additions under random faults", () => {
+  test("loses no increments under random faults", () => {
     let restarts = 0;
     for (let seed = 1; seed <= SEEDS; seed++) {
       const scenario = scenarioOf(seed);
@@ -37,7 +37,7 @@ describe("persistent counter", () => {
     expect(restarts).toBeGreaterThan(SEEDS / 4);
   });
 
-  test("is deterministic per seed and differs between seeds", () => {
+  test("produces the same run for the same seed and different runs for different seeds", () => {
     expect(persistent(scenarioOf(3))).toEqual(persistent(scenarioOf(3)));
     expect(persistent({ ...scenarioOf(3), seed: "4" }).traceHash).not.toBe(
       persistent(scenarioOf(3)).traceHash,
@@ -45,7 +45,7 @@ describe("persistent counter", () => {
   });
 });
 
-test("finds, shrinks and replays the data loss of a non-persistent counter", () => {
+test("finds, shrinks and replays a run in which a non-persistent counter loses data", () => {
   const failing = Array.from({ length: SEEDS }, (_, i) => scenarioOf(i + 1)).find(
     (scenario) => inMemory(scenario).violations.length > 0,
   )!;

@@ -1,6 +1,6 @@
 /**
- * A variant of the simulated mesh that also requires tombstones and old generations to be
- * garbage-collected. Collection takes time, so run it with
+ * A variant of the simulated mesh that converges only once tombstones and metadata from before node
+ * restarts have been garbage-collected. Garbage collection takes time, so run it with
  * `hearsay sim --system FILE --gossip-ms 2000`.
  *
  * @module
@@ -11,17 +11,17 @@ import meshSystem, {
 import { isEndedGenerations } from "../../../../../robots/crdt/generations.ts";
 
 /**
- * Maximum counter contributions per node: the current generation's, plus one that did not need
- * merging.
+ * Maximum number of counter entries that may remain per node: one for the running process, and one
+ * from before a restart that did not need to be merged.
  */
 const CONTRIBUTIONS_MAX = 2;
 
-const tidyMesh: typeof meshSystem = {
+const garbageCollectedMesh: typeof meshSystem = {
   ...meshSystem,
   converged: (nodes) => meshSystem.converged(nodes) && leftovers(nodes).length === 0,
 };
 
-/** Returns the origins and keys that should have been garbage-collected. */
+/** Returns the writer IDs and keys that are still stored but should have been garbage-collected. */
 export function leftovers(nodes: readonly MeshNode[]): string[] {
   const generations = new Set(nodes.map(({ core }) => core.state.node));
   return nodes.flatMap(({ core: { state } }) => {
@@ -41,4 +41,4 @@ export function leftovers(nodes: readonly MeshNode[]): string[] {
   });
 }
 
-export default tidyMesh;
+export default garbageCollectedMesh;

@@ -69,7 +69,7 @@ test("reports committed-unsent for a listed offset beyond all sent messages", ()
   expect(strictErrors(elsewhere)).toEqual([]);
 });
 
-test("allows an unobserved offset only after both an indeterminate send and an indeterminate poll", () => {
+test("allows an offset that no client observed only if both a send and a poll have unknown outcomes", () => {
   const send: Json = [["send", "k", "x"]];
   const infoSend = done(3, "send", send, send, "info");
   const infoPoll = done(4, "poll", [["poll"]], [["poll"]], "info");

@@ -45,7 +45,8 @@ test("matches Jepsen's verdicts and anomaly counts on all recorded histories", (
   for (const { id, results, history } of cases) {
     if (results.valid === "error") continue;
     const { valid, errorTypes, badErrorTypes, anomalies, remarks } = kafka(history, "compat");
-    // Jepsen counts unseen once per history, whereas this checker counts it once per key.
+    // Jepsen counts the `unseen` anomaly once per history, whereas this checker counts it once per
+    // key.
     const counts = Object.entries(anomalies).map(([name, { count }]) => [
       name,
       name === "unseen" ? 1 : count,
@@ -83,7 +84,7 @@ test("returns a verdict and a remark for histories on which Jepsen throws", () =
   });
 });
 
-test("strict mode finds skips hidden by empty polls without changing any recorded verdict", () => {
+test("strict mode finds skipped messages that empty polls hide, without changing any recorded verdict", () => {
   const more: string[] = [];
   for (const { source, history } of casesOf<ReferenceResult>("kafka")) {
     const compat = kafka(history, "compat");
@@ -105,7 +106,7 @@ test("reports lost-write for an unread message that precedes a polled one", () =
   expect(anomalies["unseen"]?.shown).toEqual([{ key: "k", operations: [3], values: ["b"] }]);
 });
 
-test("reports unseen for an unread ok send but not for an indeterminate one", () => {
+test("reports a message that was never polled as 'unseen' only if its send was acknowledged", () => {
   expect(errors("compat", allSent("ab"), polled(letters("a")))).toEqual(["unseen"]);
   expect(errors("compat", allSent("a"), unsent("b", "info"), polled(letters("a")))).toEqual([]);
 });
@@ -129,7 +130,7 @@ test("reports inconsistent-offsets for two messages at one offset", () => {
   ).toEqual([]);
 });
 
-test("reports duplicate for one message at two offsets", () => {
+test("reports a duplicate when one message appears at two offsets", () => {
   const { anomalies, badErrorTypes } = kafka([...sent("a", 0), ...polled([[3, "a"]])], "compat");
   expect(badErrorTypes).toEqual(["duplicate"]);
   expect(anomalies["duplicate"]?.shown).toEqual([
@@ -137,7 +138,7 @@ test("reports duplicate for one message at two offsets", () => {
   ]);
 });
 
-test("reports skips and nonmonotonic order within a poll", () => {
+test("reports skipped and out-of-order messages within a poll", () => {
   const all = [allSent("abcd"), polled(letters("abcd"), 8)];
   const { anomalies } = kafka([...all, polled(letters("ad"))].flat(), "compat");
   expect(Object.keys(anomalies)).toEqual(["int-poll-skip"]);
@@ -148,7 +149,7 @@ test("reports skips and nonmonotonic order within a poll", () => {
   expect(errors("compat", ...all, polled(letters("aa")))).toEqual(["int-nonmonotonic-poll"]);
 });
 
-test("reports skips and nonmonotonic order across polls unless the key was unassigned", () => {
+test("reports skipped and out-of-order messages across polls unless the key was unassigned", () => {
   const all = [allSent("abcd"), polled(letters("abcd"), 8)];
   const skip = [...all, polled(letters("a")), polled(letters("c"))];
   expect(errors("compat", ...skip)).toEqual(["poll-skip"]);
@@ -163,7 +164,7 @@ test("reports skips and nonmonotonic order across polls unless the key was unass
   expect(back(done(9, "assign", ["l"], ["l"], "fail"))).toEqual(["nonmonotonic-poll"]);
 });
 
-test("detects a skip across an empty poll in strict mode only", () => {
+test("only strict mode detects a skipped message after an empty poll", () => {
   const history = [
     allSent("abc"),
     polled(letters("abc"), 8),
@@ -223,7 +224,7 @@ test("requires increasing send offsets per process but allows interleaved sends"
   expect(errors("strict", ...apart(assigned(["l"], 0)))).toEqual(["nonmonotonic-send"]);
 });
 
-test("reports G1a when a failed send is polled", () => {
+test("reports an aborted read (G1a) when a poll returns a message whose send failed", () => {
   const history = [unsent("a", "fail"), polled(letters("a"))].flat();
   const { badErrorTypes, anomalies } = kafka(history, "compat");
   expect(badErrorTypes).toEqual(["G1a"]);
@@ -236,7 +237,7 @@ test("reports precommitted-read when a transaction polls its own send", () => {
   ]);
 });
 
-test("reports G1c when two transactions poll each other's sends", () => {
+test("reports a dependency cycle (G1c) when two transactions read each other's messages", () => {
   const [firstBegin, firstEnd] = txn(0, "a", letters("b"));
   const [secondBegin, secondEnd] = txn(1, "b", letters("a"));
   expect(errors("compat", [firstBegin!, secondBegin!, firstEnd!, secondEnd!])).toEqual([
@@ -255,7 +256,7 @@ test("reports G1c-realtime when a poll completes before the send is invoked", ()
   expect(errors("compat", [begin!], allSent("a"), [end!])).toEqual([]);
 });
 
-test("reports phantom for a message that was never sent", () => {
+test("reports a phantom when a poll returns a message that was never sent", () => {
   const { valid, badErrorTypes, remarks } = kafka(
     [...allSent("a"), ...polled(letters("ab"))],
     "compat",
@@ -275,7 +276,7 @@ test("accepts a key whose polls are all empty, although Jepsen throws", () => {
   ]);
 });
 
-test("accepts polls of indeterminate sends and of sends without an offset", () => {
+test("accepts a polled message whose send has an unknown outcome or no offset", () => {
   expect(errors("compat", unsent("a", "info"), allSent("b"), polled(letters("ab")))).toEqual([]);
   expect(errors("compat", sent("a", null), polled([[5, "a"]]))).toEqual([]);
   // Polling the indeterminate send proves that it is in the log.
@@ -293,7 +294,7 @@ test("failed sends do not add log entries and failed polls do not advance the co
   expect(errors("compat", ...retried)).toEqual(["G1a"]);
 });
 
-test("treats an indeterminate operation as committed only if an ok poll read part of it", () => {
+test("treats an indeterminate operation as committed only if a successful poll returned one of its messages", () => {
   const two = done(0, "send", [], [...(sendTwo(0, 1)[1]!.value as Json[])], "info");
   expect(errors("compat", two, polled([[1, "c"]]))).toEqual(["lost-write"]);
   const failedPoll = done(8, "poll", [["poll"]], [["poll", { k: letters("a") }]], "fail");
@@ -349,7 +350,7 @@ test("throws on malformed operation values", () => {
     );
 });
 
-/** Two sends in one operation. */
+/** Builds an operation that sends two messages. */
 function sendTwo(first: number, second: number): HistoryEvent[] {
   return done(
     0,
@@ -365,7 +366,10 @@ function sendTwo(first: number, second: number): HistoryEvent[] {
   );
 }
 
-/** Builds a transaction that sends `value` at its alphabet position and polls `seen`. */
+/**
+ * Builds a transaction that sends the letter `value`, using its position in the alphabet as the
+ * offset, and whose poll returns `seen`.
+ */
 function txn(process: number, value: string, seen: Json[]): HistoryEvent[] {
   return done(
     process,

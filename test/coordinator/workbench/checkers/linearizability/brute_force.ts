@@ -105,7 +105,7 @@ interface Client {
   process: number;
   act: PlannedCall;
   step: number;
-  /** Undefined if the operation did not take effect. */
+  /** The operation's result, or `undefined` if it did not take effect. */
   result: Json | undefined;
 }
 

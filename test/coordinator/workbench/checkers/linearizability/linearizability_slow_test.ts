@@ -112,7 +112,7 @@ describe("comparison with brute force", () => {
     }
   });
 
-  test("reports the shortest nonlinearizable prefix and states in which its last operation is illegal", () => {
+  test("reports the shortest nonlinearizable prefix, along with states in which its last operation is illegal", () => {
     let failures = 0;
     fc.assert(
       fc.property(anyHistory(true), (history) => {
@@ -162,7 +162,7 @@ describe("register histories", () => {
     });
   });
 
-  test("rejects two successful cas operations from the same value", () => {
+  test("rejects two successful compare-and-set operations that expect the same old value", () => {
     const history = [...write(0, 1), invoke(1, "cas", [1, 2]), invoke(2, "cas", [1, 3])];
     const both = [...history, complete(1, "cas", [1, 2]), complete(2, "cas", [1, 3])];
     expect(verdict(both)).toBe(false);
@@ -219,14 +219,14 @@ describe("register histories", () => {
     expect(verdict([...prefix, ...read(9, 3), ...read(9, 2)])).toBe(false);
   });
 
-  test("saves an indeterminate write for the read that only it can explain", () => {
+  test("defers an indeterminate write when a later read has no other possible source", () => {
     const prefix = [...infoWrite(1, 1), invoke(2, "cas", [0, 1]), ...write(0, 0), ...read(0, 1)];
     const later = [...prefix, ...write(0, 5), ...read(0, 1)];
     expect(verdict(later)).toBe(true);
     expect(verdict([...later, ...write(0, 5), ...read(0, 1)])).toBe(false);
   });
 
-  test("finds the order of concurrent writes that leaves an indeterminate write available", () => {
+  test("orders concurrent writes so that an indeterminate write can still explain a later read", () => {
     const concurrent = [invoke(0, "write", 1), invoke(1, "write", 4), invoke(5, "write", 1)];
     const both = [...concurrent, complete(0, "write", 1), complete(1, "write", 4)];
     const history = [...both, ...read(2, 1), ...write(2, 0), ...read(2, 1)];
@@ -315,7 +315,7 @@ describe("keyed histories", () => {
 });
 
 describe("search limits", () => {
-  test("decides a history of ten concurrent writes within the default limits", () => {
+  test("reaches a verdict on ten concurrent writes within the default search limits", () => {
     expect(verdict(hardHistory(0))).toBe(true);
     expect(verdict(hardHistory(5))).toBe(false);
   });
@@ -372,7 +372,7 @@ describe("search limits", () => {
     expect(steps).toBeLessThan(150_000);
   });
 
-  test("decides valid and invalid histories of 200,000 operations", () => {
+  test("reaches the correct verdict on valid and invalid histories of 200,000 operations", () => {
     const history: HistoryEvent[] = [];
     for (let i = 0; i < 50_000; i++) {
       history.push(invoke(0, "write", i), invoke(1, "read"), complete(0, "write", i));

@@ -59,7 +59,7 @@ const anySpans = fc.array(fc.nat(5), { maxLength: 60 }).map((clients) => {
   return spans;
 });
 
-test("OperationWindow holds exactly the pending operations after any move", () => {
+test("OperationWindow contains exactly the pending operations at any position in the history", () => {
   fc.assert(
     fc.property(anySpans, fc.array(fc.nat(), { maxLength: 20 }), (spans, moves) => {
       const window = new OperationWindow(spans);
@@ -85,7 +85,7 @@ test("OperationWindow holds exactly the pending operations after any move", () =
 const countOf = (kinds: readonly number[], kind: number) =>
   kinds.filter((one) => one === kind).length;
 
-test("compares usages of indeterminate operations as multisets", () => {
+test("compares the indeterminate operations used by two linearizations as multisets", () => {
   const operations = Array.from({ length: 40 }, (_, i) => ({
     action: i % 4,
     invokedAt: i * 10,
@@ -219,7 +219,7 @@ test("Candidates selects only operations that transitively enable a pending one"
   expect(candidates.of([actionOf("read", 4)], 9)).toEqual([]);
 });
 
-test("canonical sorts object keys recursively", () => {
+test("canonical() sorts object keys recursively", () => {
   expect(canonical({ b: [1, null, "x"], a: { d: true, c: -0.5 } })).toBe(
     '{"a":{"c":-0.5,"d":true},"b":[1,null,"x"]}',
   );

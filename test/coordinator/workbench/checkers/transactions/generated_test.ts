@@ -31,7 +31,7 @@ describe.each([
   ["w", checkRwRegister],
 ] as const)("generated %s histories", (write, check) => {
   test.each(GUARANTEES)(
-    "finds no anomalies that a %s database prevents",
+    "reports no forbidden anomalies for a simulated database with %s isolation",
     (isolation, models, stronger) => {
       let violations = 0;
       for (let seed = 0; seed < 20; seed++) {

@@ -76,7 +76,7 @@ test("inducedSubgraph keeps exactly the edges between its members", () => {
   );
 });
 
-test("components returns the sets of mutually reachable vertices", () => {
+test("components() returns the sets of mutually reachable vertices", () => {
   fc.assert(
     fc.property(EDGES, (edges) => {
       const graph = graphOf(edges);
@@ -115,7 +115,7 @@ test("reports only real cycles, and at least one if the graph is cyclic", () => 
   );
 });
 
-test("anyNonadjacentCycle finds a cycle through a hub", () => {
+test("anyNonadjacentCycle finds a cycle that passes through a synthetic hub vertex", () => {
   const hub = 3;
   const edges = new Edges(hub + 1);
   edges.add(0, hub, WR);
@@ -144,7 +144,7 @@ function cyclesOfLadder(more: readonly (readonly [from: number, to: number])[]):
   return namedCycles(edges.graph(), completions, [WW, WR, RW]).map(({ name }) => name);
 }
 
-test("exhausting the budget for one cycle kind does not hide other kinds", () => {
+test("still finds other kinds of cycle after the search budget for one kind runs out", () => {
   expect(cyclesOfLadder([])).toEqual(["PL-2.99-cycle-exists", "G2-item"]);
 });
 
@@ -152,7 +152,7 @@ test("finds a short cycle deep inside a large component", () => {
   expect(cyclesOfLadder([[1402, 1400]])).toContain("G-single-item");
 });
 
-test("hubs preserve the reachability of all-to-all edges", () => {
+test("preserves reachability when all-to-all edges are routed through hub vertices", () => {
   // 70 x 70 exceeds the hub threshold of 4,096 edges. Twenty vertices are both source and target.
   const sources = Array.from({ length: 70 }, (_, at) => at);
   const targets = Array.from({ length: 70 }, (_, at) => at + 50);

@@ -162,7 +162,7 @@ describe("list-append", () => {
     expect(JSON.parse(JSON.stringify(found))).toEqual(found);
   });
 
-  test("reports dirty-update across an indeterminate append only if an ok append follows", () => {
+  test("reports dirty-update after a failed and an indeterminate append only if a successful append follows", () => {
     expect(checkListAppend(lists([1, 2])).anomalies).not.toHaveProperty("dirty-update");
     const [found] = checkListAppend(lists([1, 2, 3])).anomalies["dirty-update"]!;
     expect(found!.values).toEqual([1, 2, 3]);
@@ -184,7 +184,7 @@ describe("list-append", () => {
     ]);
   });
 
-  test("only strict mode detects unseen own writes, unwritten values and inconsistent null reads", () => {
+  test("only strict mode detects reads that miss the transaction's own write, return an unwritten value or contradict a null read", () => {
     const unseen = concurrently([
       [
         ["append", "x", 1],

@@ -28,7 +28,7 @@ test("ruledOutBy and forbiddenBy agree for every anomaly and model", () => {
   }
 });
 
-test("boundary separates the weakest violated models from stronger ones", () => {
+test("boundary() separates the weakest violated consistency models from the stronger ones", () => {
   expect(boundary(["G1a"]).not).toEqual(["read-committed"]);
   expect(boundary(["internal"]).not).toEqual(["read-atomic"]);
   expect(boundary(["lost-update"]).not).toEqual(["cursor-stability", "update-atomic"]);

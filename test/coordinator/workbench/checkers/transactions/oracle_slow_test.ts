@@ -101,14 +101,16 @@ const DIFFERENCES = {
     "-G-single-item-realtime": 1,
     // A version cycle discards the version order of only its own key.
     "+G2-item": 2,
-    // A read of null followed by a read of another value.
+    // Strict mode rejects a transaction that reads null and then a different value from the same
+    // key.
     "+internal": 20,
     "+unseen-own-write": 172,
     "+unwritten-value": 52,
-    // Now redundant, because a specific anomaly rules out the same model.
+    // Strict mode omits these generic anomalies, because a specific anomaly rules out the same
+    // model.
     "-PL-1-cycle-exists": 8,
     "-strong-PL-1-cycle-exists": 2,
-    // No transaction depends on another.
+    // In these histories, no transaction depends on another, so there is nothing to check.
     "false to unknown": 3,
     "true to false": 83,
   },

@@ -65,7 +65,7 @@ describe("rw-register", () => {
     expect(checkRwRegister(history, { models, mode: "strict" }).valid).toBe("unknown");
   });
 
-  test("strict mode rejects unseen own writes and unwritten values even under read-uncommitted", () => {
+  test("strict mode rejects reads that miss the transaction's own write or return an unwritten value, even under read-uncommitted", () => {
     const unseen = concurrently([
       [
         ["w", "x", 1],
