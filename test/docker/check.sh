@@ -20,11 +20,11 @@ eventually() { # Retries a command until it succeeds.
   done
   fail "timed out: $*"
 }
-hearstep() { compose exec -T robot hearstep "$@"; }
+hearsay() { compose exec -T robot hearsay "$@"; }
 results() { # Counts the result files that contain the secret.
   compose exec -T robot sh -c 'cat /data/demo-*/secret.txt | grep -c "gossip is enough to reconstruct the secret."'
 }
-has_restarted() { hearstep status demo --json | grep -Eq "\"robot\":\"$1\"[^}]*\"generation\":([2-9]|1[0-9])"; }
+has_restarted() { hearsay status demo --json | grep -Eq "\"robot\":\"$1\"[^}]*\"generation\":([2-9]|1[0-9])"; }
 win() { # Runs `up` and expects a winner. $1 names the step.
   step "$1"
   compose up 2>&1 | tee "$log"
@@ -34,16 +34,19 @@ win() { # Runs `up` and expects a winner. $1 names the step.
 log=$(mktemp)
 trap 'rm -f "$log"; compose down --volumes >/dev/null 2>&1' EXIT
 compose down --volumes --rmi local
-docker image rm --force hearstep:0.1.0 2>/dev/null || true
+docker image rm --force hearsay:0.1.0 2>/dev/null || true
 
 win "first up, including the build"
+for service in robot redis; do
+  [ "$(compose exec -T "$service" id -u)" -gt 0 ] || fail "$service runs as root"
+done
 win "second up"
 compose exec -T robot sh -c 'ls /data/demo-*/report.html' || fail "no report was written"
 [ "$(results)" = 2 ] || fail "each run must keep its result"
 
 step "robots killed during a run"
 HEARSAY_QUIET_MS=60000 compose up --detach
-eventually hearstep kill demo r1
+eventually hearsay kill demo r1
 eventually has_restarted r1
 compose exec -T robot sh -c 'kill -9 $(pidof node)' || true
 compose wait coordinator || fail "no winner after the kills"

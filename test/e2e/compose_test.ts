@@ -51,6 +51,18 @@ function imageEnvironment(): Record<string, string> {
 describe("docker-compose.yml", () => {
   const { services } = compose();
 
+  it.each(Object.entries(services))(
+    "runs %s from a pinned image with minimal privileges",
+    (_, service) => {
+      expect(service).toMatchObject({
+        image: expect.stringMatching(/:\d+\.\d+\.\d+/),
+        read_only: true,
+        cap_drop: ["ALL"],
+        security_opt: ["no-new-privileges:true"],
+      });
+    },
+  );
+
   it("publishes Redis on loopback only", () => {
     expect(services.redis.ports!.map((port) => interpolate(port))).toEqual(["127.0.0.1:6379:6379"]);
   });
